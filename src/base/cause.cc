@@ -22,6 +22,8 @@ std::string to_string(Cause cause) {
       return "no suitable machine";
     case Cause::kTooFewVoters:
       return "too few voters";
+    case Cause::kVotesDiffer:
+      return "votes differ";
     case Cause::kYielding:
       return "yielding";
     case Cause::kQueued:
@@ -64,8 +66,6 @@ std::string to_string(Cause cause) {
       return "loading model";
     case Cause::kMachineUnable:
       return "machine unable";
-    case Cause::kChoosingClass:
-      return "choosing class";
     case Cause::kBetweenLeases:
       return "between leases";
     case Cause::kPreparingRun:

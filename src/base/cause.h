@@ -20,6 +20,7 @@ enum class Cause : uint8_t {
   kNoSuchRevision,
   kNoSuitableMachine,
   kTooFewVoters,  // The job is in its --quorum_wait.
+  kVotesDiffer,   // The same, because machines contradict each other.
   kYielding,      // The machine gives way to its owner, which is no fault.
   kQueued,        // The job waits behind its researcher's earlier jobs.
   kUnloadedWhenIdle,
@@ -41,7 +42,6 @@ enum class Cause : uint8_t {
   kNoFreeMachine,     // No machine is lent to the job, and none is free.
   kLoadingModel,      // Its text may add the progress after a colon.
   kMachineUnable,     // Its text names a machine, and gives the error after a colon.
-  kChoosingClass,     // The job has no reference class yet.
   kBetweenLeases,     // Machines are ready, and none holds a lease.
   kPreparingRun,      // The run is being sealed on the storage nodes.
   kReadingRecords,    // Earlier records are read from the storage nodes.

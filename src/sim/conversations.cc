@@ -46,8 +46,9 @@ void Conversations::poll(const std::string& job) {
 }
 
 void Conversations::on_progress(const pb::JobRow& row) {
-  const bool is_held = to_cause(row.cause()) == Cause::kReplyHeld;
-  held_since_ = is_held ? std::optional(held_since_.value_or(world_.now())) : std::nullopt;
+  // The job gives another reason while a further owner's machine tries, which may never succeed.
+  if (std::exchange(settled_, row.settled_items()) < row.settled_items()) held_since_.reset();
+  if (!held_since_ && to_cause(row.cause()) == Cause::kReplyHeld) held_since_ = world_.now();
 }
 
 bool Conversations::add_turns(const pb::JobRow& row) {

@@ -47,7 +47,8 @@ class Conversations {
   uint32_t items_ = 0;
   std::string last_call_;  // Serialized.
   Instant repeat_at_{};
-  std::optional<Instant> held_since_;
+  int64_t settled_ = 0;
+  std::optional<Instant> held_since_;  // Without a further reply.
 };
 
 }  // namespace muster::sim

@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "roles/coordinator/voting/votes.h"
 #include "sim/world/history.h"
 #include "sim/world/process.h"
 #include "sim/world/stand_in_tasks.h"
 #include "wire/bounds.h"
 #include "wire/envelope.h"
 #include "wire/failure.h"
+#include "wire/generation_limits.h"
 #include "wire/job_state.h"
 
 namespace muster::sim {
@@ -295,11 +297,38 @@ Duration Simulation::time_for_crashes(bool crawls) const {
   return attempt * kCrashesPerMachine * (items / kCrashingItemEvery + (crawls ? 1 : 0));
 }
 
+// The machine that is to decide between two texts has 1 s per token for that.
+Duration Simulation::time_for_contested_segments() {
+  Duration time{};
+  for (const auto& [run, item] : segments_of_crawlers_) {
+    std::set<uint64_t> texts;
+    for (const KnownRecord* answer : ledger_.answers_to(run, item)) {
+      for (const pb::Response& response : answer->record.answer().responses())
+        texts.insert(roles::coordinator::tokens_hash(response));
+    }
+    if (texts.size() > 1) time += seconds(wire::kSegmentTokens);
+  }
+  return time;
+}
+
+void Simulation::note_segments_of_crawler(const pb::Envelope& envelope) {
+  const Node* holder = world_.find(envelope.to().machine());
+  const auto is_holder = [&](const NodePlan& node) { return node.name == holder->name; };
+  const auto planned =
+      holder == nullptr ? plan_.nodes.end() : std::ranges::find_if(plan_.nodes, is_holder);
+  if (planned == plan_.nodes.end() || !is_crawler(*planned)) return;
+  for (const pb::ItemRequests& item : envelope.grant().items()) {
+    if (item.requests(0).generation().max_tokens() > wire::kSegmentTokens)
+      segments_of_crawlers_.emplace(wire::run_key(envelope.grant().key()), item.item());
+  }
+}
+
+bool Simulation::is_crawler(const NodePlan& node) {
+  return node.per_item >= kCrawlersHold || std::ranges::count(node.acts, Act::kOnlyProgress) > 0;
+}
+
 Duration Simulation::ends_within() const {
-  const bool crawls = std::any_of(plan_.nodes.begin(), plan_.nodes.end(), [](const NodePlan& node) {
-    return node.per_item >= kCrawlersHold ||
-           std::find(node.acts.begin(), node.acts.end(), Act::kOnlyProgress) != node.acts.end();
-  });
+  const bool crawls = std::ranges::any_of(plan_.nodes, is_crawler);
   int64_t runs = 0;
   for (const JobPlan& job : plan_.jobs) runs += runs_of(job);
   return kEndsWithin + time_for_crashes(crawls) + (crawls ? kCrawlersHold * runs : Duration());
@@ -349,14 +378,19 @@ bool Simulation::lacked_honest_voters(const Researcher& researcher) {
     return honest_machines(researcher, seconds(1)) == 0;
   if (researcher.reason().find("do not agree") == std::string::npos) return false;
   const int64_t count = honest_machines(researcher, milliseconds(researcher.plan().quorum_wait_ms));
-  return count >= 0 && count < researcher.plan().redundancy;
+  return count >= 0 && count < std::max(2U, researcher.plan().redundancy);
 }
 
 Simulation::Verdict Simulation::run() {
-  const Instant limit = plan_.healed + ends_within();
+  Instant limit = plan_.healed + ends_within();
+  const auto run_next = [&] {
+    if (world_.agenda.run_next(limit)) return true;
+    limit = plan_.healed + ends_within() + time_for_contested_segments();
+    return world_.agenda.run_next(limit);
+  };
   bool over = false;
   Instant instant = world_.now();
-  for (uint64_t steps = 0; !over && world_.agenda.run_next(limit); ++steps) {
+  for (uint64_t steps = 0; !over && run_next(); ++steps) {
     over = world_.now() > plan_.healed && all_over();
     if (instant != std::exchange(instant, world_.now())) steps = 0;
     if (steps > kMostAtOnce) return spins();
@@ -433,7 +467,10 @@ void Simulation::on_send(const Node& node, const pb::Envelope& envelope) {
   }
   if (!intruders_.empty()) overheard_.note(envelope);
   if (!node.insider) count_words(envelope.GetCachedSize());
-  if (envelope.has_grant()) ledger_.on_grant(node, envelope);
+  if (envelope.has_grant()) {
+    ledger_.on_grant(node, envelope);
+    note_segments_of_crawler(envelope);
+  }
   records_fed_ += static_cast<uint64_t>(envelope.feed().records_size());
   if (node.insider) hear_intruder(envelope);
   note_objection(node, envelope);

@@ -69,6 +69,9 @@ class Simulation final : private Observer {
   [[nodiscard]] bool lacked_honest_voters(const Researcher& researcher);
   [[nodiscard]] Duration time_for_crashes(bool crawls) const;
   [[nodiscard]] Duration ends_within() const;
+  [[nodiscard]] static bool is_crawler(const NodePlan& node);
+  void note_segments_of_crawler(const pb::Envelope& envelope);
+  [[nodiscard]] Duration time_for_contested_segments();
   Verdict stuck();
   Verdict spins();
   void note_digest(const Node& node, uint64_t what);
@@ -83,6 +86,7 @@ class Simulation final : private Observer {
   Overheard overheard_;
   std::vector<Intruder*> intruders_;
   std::map<std::string, std::set<std::string>> objectors_;  // By job: machines.
+  std::set<std::pair<wire::RunKey, uint32_t>> segments_of_crawlers_;
   std::vector<std::unique_ptr<Checker>> checkers_;
   std::vector<std::unique_ptr<Researcher>> researchers_;
   Instant begun_;

@@ -87,8 +87,6 @@ constexpr Row kRows[] = {
     {Body::kJobProgress, kCoordinator, kServer},
     {Body::kFinish, kCoordinator, kServer},
     {Body::kFinished, kServer, kCoordinator},
-    {Body::kCommitClass, kCoordinator, kServer},
-    {Body::kClassCommitted, kServer, kCoordinator},
     {Body::kCommitItems, kCoordinator, kServer},
     {Body::kItemsCommitted, kServer, kCoordinator},
     {Body::kCommitVotes, kCoordinator, kServer},

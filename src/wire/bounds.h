@@ -19,7 +19,7 @@ constexpr size_t kMaxMessageBytes = 32U << 20, kFragmentBytes = 32U << 10;
 constexpr size_t kMostLeaseItems = 64;
 // The leases that a worker holds at once, and the texts that one of its engines may claim to run.
 constexpr size_t kMaxLeasesOfWorker = 1024, kMaxEngineTexts = 1024;
-constexpr size_t kMostClasses = 8;  // Numeric classes of a job.
+constexpr size_t kMostClasses = 8;  // Numeric classes that a result names.
 constexpr size_t kMaxCards = 16;    // GPUs of one worker.
 constexpr size_t kMaxTimelineRows = 64, kMaxTimelineSlots = 128, kMaxInterruptions = 32;
 constexpr size_t kMaxNotes = 12, kMaxTextBytes = 500;

@@ -11,6 +11,10 @@ e, j, r = wire.envelope, wire.job, wire.record
 LATE = 1 << 60  # A revision, or the number of a view, beyond all others.
 
 
+def forged_votes(key):
+    return e.CommitVotes(key=key, revision=1, parts=[j.OpenVotes(request_digest=b"x" * 32, is_disputed=True)])
+
+
 class SaysWhatOthersSay(InsiderTest):
     def setUp(self):
         super().setUp()
@@ -62,7 +66,7 @@ class SaysWhatOthersSay(InsiderTest):
         key = self.job.key
         self.assert_harmless(
             (SERVER, "", dict(commit_frozen=e.CommitFrozen(key=key, digest=b"x" * 32))),
-            (SERVER, "", dict(commit_class=e.CommitClass(key=key, numeric_class="mine"))),
+            (SERVER, "", dict(commit_votes=forged_votes(key))),
             (SERVER, "", dict(job_progress=e.JobProgress(key=key, settled=3, total=3, reason="all is well"))),
             (SERVER, "", dict(pinned=e.Pinned(call=1, model=j.ModelPin(name="mine", commit="0" * 40)))))
 
@@ -98,9 +102,8 @@ class SaysWhatOthersSay(InsiderTest):
     def test_finished(self):
         self.assert_harmless(self.to_coordinator(finished=e.Finished(key=self.job.key)))
 
-    def test_class_committed(self):
-        committed = e.ClassCommitted(key=self.job.key, numeric_classes=["mine"])
-        self.assert_harmless(self.to_coordinator(class_committed=committed))
+    def test_votes_committed(self):
+        self.assert_harmless(self.to_coordinator(votes_committed=e.VotesCommitted(key=self.job.key, revision=1)))
 
     def test_charge_noted(self):
         noted = e.ChargeNoted(key=self.job.key, item=0, machine=self.computers[0].machine)
@@ -172,7 +175,7 @@ class AnotherCoordinator(InsiderTest):
                    for item in range(3)]
         said = [dict(report_charge=e.ReportCharge(key=key, charge=charge)) for charge in charges]
         said += [dict(want_workers=e.WantWorkers(key=key, count=0, released=[one.machine for one in self.computers])),
-                 dict(commit_class=e.CommitClass(key=key, numeric_class="mine")),
+                 dict(commit_votes=forged_votes(key)),
                  dict(commit_frozen=e.CommitFrozen(key=key, digest=b"x" * 32)),
                  dict(job_progress=e.JobProgress(key=key, settled=3, total=3, reason="all is well")),
                  dict(finish=e.Finish(key=key, result=j.JobResult(tasks=[wonderful], model=self.job.row.model)))]

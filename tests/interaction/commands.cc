@@ -124,7 +124,7 @@ std::string result_of(const Stage& stage) {
       text += " " + metric.name() + "=" + std::to_string(metric.value());
     text += " votes=" + std::to_string(task.least_votes());
     for (const std::string& name : task.numeric_classes())
-      if (row.numeric_classes_size() > 1 || name != "test") text += " class=" + name;
+      if (task.numeric_classes_size() > 1 || name != "test") text += " class=" + name;
     if (task.items_below() > 0) text += " (" + std::to_string(task.items_below()) + " items below)";
     if (row.request().is_open() && !task.note().empty()) text += "; " + task.note();
     text += "\n";

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <cmath>
 #include <map>
 #include <string>
 #include <utility>
@@ -102,11 +103,14 @@ TEST_P(Lopsided, VolunteersDoNotDelayTheFirstScore) {
   EXPECT_FALSE(row.has_partial());
 }
 
-TEST_P(Lopsided, ATrustedJobTakesAsLongAsTheStrongMachineAlone) {
+TEST_P(Lopsided, ATrustedJobWaitsForFiveChecksAndLittleMore) {
   const LopsidedCase& shape = GetParam();
   LopsidedStage pool(shape.volunteers);
   pool.submit("trusted", shape.kind, shape.items);
-  EXPECT_LE(pool.seconds_to_end(), 1.1 * seconds_alone(shape.kind, shape.items));
+  const double alone = seconds_alone(shape.kind, shape.items);
+  const double checks_each = std::ceil(5.0 / static_cast<double>(shape.volunteers.size()));
+  const double five_checks = checks_each * shape.volunteers[0] * alone / shape.items;
+  EXPECT_LE(pool.seconds_to_end(), 1.1 * alone + five_checks);
   const pb::JobRow row = pool.stage.row();
   ASSERT_EQ(row.state(), pb::JOB_STATE_DONE);
   const pb::TaskResult& task = row.result().tasks(0);
@@ -165,11 +169,51 @@ TEST(TrustedRedundancy, WithoutATrustedMachineMeansTwoVotes) {
 TEST(TrustedRedundancy, FourTrustedMachinesShareTheItems) {
   LopsidedStage pool({1, 1, 1}, 4);
   pool.submit("trusted", "", 100);
-  EXPECT_LE(pool.seconds_to_end(), seconds_alone("", 100) / 3.5);
+  constexpr double kOwnChecks = 5;  // Seconds of each machine.
+  EXPECT_LE(pool.seconds_to_end(), seconds_alone("", 100) / 3.5 + kOwnChecks);
 }
 
-// The volunteers are late and of other classes, so they generate nothing and are spare.
-TEST(TrustedRedundancy, ASpotCheckCatchesATrustedLiarAndReopensItsAnswers) {
+TEST(TrustedRedundancy, OneWrongMachineOfThreeNeverDecidesAnItem) {
+  for (const char* kind : {"", sim::kGeneratingModel}) {
+    for (const std::string wrong : {"w1", "w2", "w3"}) {
+      LopsidedStage pool({1, 1}, 3);
+      pool.run("lie " + wrong);
+      pool.submit("trusted", kind, 20);
+      pool.seconds_to_end();
+      ASSERT_EQ(pool.stage.row().state(), pb::JOB_STATE_DONE) << kind << " " << wrong;
+      EXPECT_TRUE(pool.stage.result_equals_alone()) << kind << " " << wrong;
+    }
+  }
+}
+
+TEST(TrustedRedundancy, ACheckThatDiffersHoldsTheJobWithoutAThirdMachine) {
+  LopsidedStage pool({4});
+  pool.run("lie w1");
+  pool.submit("trusted", "", 20);
+  pool.seconds_to_end();
+  EXPECT_EQ(pool.stage.row().state(), pb::JOB_STATE_FAILED);
+}
+
+TEST(TrustedRedundancy, AShortJobWaitsForFiveChecksOfASlowMachine) {
+  for (const char* kind : {"", sim::kGeneratingModel}) {
+    LopsidedStage pool({50});
+    pool.submit("trusted", kind, 10);
+    pool.seconds_to_end();
+    EXPECT_EQ(pool.stage.row().result().tasks(0).items_trusted_alone(), 5) << kind;
+  }
+}
+
+TEST(TrustedRedundancy, TheResultSaysHowManyChecksASlowMachineHasDone) {
+  LopsidedStage pool({50});
+  pool.submit("trusted", "", 300);
+  pool.seconds_to_end();
+  EXPECT_LE(pool.stage.row().result().tasks(0).items_below(), 300 - 5);
+  EXPECT_THAT(wire::whole_note(pool.stage.row().result().tasks(0)),
+              testing::ContainsRegex("[5-9] of [12][0-9] checks of trusted machines"));
+}
+
+// The volunteers are late and of other classes.
+TEST(TrustedRedundancy, ACheckCatchesATrustedLiarAndReopensItsAnswers) {
   LopsidedStage pool({2, 2, 2});
   for (const std::string name : {"w2", "w3", "w4"}) {
     pool.run("class " + name + " is=" + name);
@@ -178,7 +222,6 @@ TEST(TrustedRedundancy, ASpotCheckCatchesATrustedLiarAndReopensItsAnswers) {
   pool.run("lie w1");
   pool.submit("trusted", sim::kGeneratingModel, 100);
   pool.seconds_to_end();
-  EXPECT_THAT(pool.stage.transcript, HasSubstr("a spot check"));
   ASSERT_EQ(pool.stage.row().state(), pb::JOB_STATE_DONE);
   EXPECT_EQ(pool.stage.row().result().tasks(0).items_trusted_alone(), 0);
   EXPECT_TRUE(pool.stage.result_equals_alone());
@@ -219,21 +262,18 @@ TEST(TrustedRedundancy, ALoneAnswerIsOnlyTheFirstVoteOfALaterJob) {
   EXPECT_LT(task.reused(), 20);
 }
 
-// Two machines are still loading, so the only ready one may not commit its class for 30 s.
-TEST(ReferenceClass, AMachineWorksWhileTheJobWaitsForIt) {
+TEST(NumericClass, AMachineWorksWhileOthersLoad) {
   LopsidedStage pool({1, 1}, 0);
   pool.run("load w2 seconds=100");
   pool.run("load w3 seconds=100");
   pool.submit("2", "", 10);
   EXPECT_LE(pool.seconds_to_first_score(), 12);
-  pool.run("advance 15");
-  EXPECT_THAT(pool.stage.row().numeric_classes(), testing::IsEmpty());
   pool.seconds_to_end();
   EXPECT_TRUE(pool.stage.result_equals_alone());
 }
 
-// The laptops are the larger class, so theirs is committed first.
-TEST(ReferenceClass, ATrustedGpuDoesNotWaitForLaptopsOfAnotherClass) {
+// The laptops have the job's first class.
+TEST(NumericClass, ATrustedGpuDoesNotWaitForLaptopsOfAnotherClass) {
   for (const char* kind : {"", sim::kGeneratingModel}) {
     const double alone = seconds_alone(kind, kItems);
     for (const std::string redundancy : {"2", "trusted"}) {
@@ -245,7 +285,7 @@ TEST(ReferenceClass, ATrustedGpuDoesNotWaitForLaptopsOfAnotherClass) {
   }
 }
 
-TEST(ReferenceClass, TextsOfAnotherClassAreGeneratedAgain) {
+TEST(NumericClass, TheWrongTextsOfAnotherClassAreOutvotedAfterItsMachineHasLeft) {
   LopsidedStage pool({1, 1}, 0);
   pool.run("class w1 is=other");
   pool.run("lie w1");
@@ -254,8 +294,7 @@ TEST(ReferenceClass, TextsOfAnotherClassAreGeneratedAgain) {
   pool.submit("2", sim::kGeneratingModel, 2);
   pool.run("advance 4");
   pool.run("kill w1");
-  const std::string transcript = pool.run("finish");
-  EXPECT_THAT(transcript, Not(HasSubstr("does not agree")));
+  pool.run("finish");
   EXPECT_TRUE(pool.stage.result_equals_alone());
 }
 

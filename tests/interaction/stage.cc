@@ -16,6 +16,7 @@
 #include "wire/records/keys.h"
 #include "wire/results/item_marks.h"
 #include "wire/results/notes.h"
+#include "wire/runs/redundancy.h"
 #include "wire/short_id.h"
 
 namespace muster::interaction {
@@ -319,8 +320,6 @@ void Stage::on_send(const sim::Node& from, const pb::Envelope& e) {
     text = "refused: " + e.append_reply().failure().message();
   } else if (e.has_cancel_reply()) {
     text = e.cancel_reply().has_failure() ? e.cancel_reply().failure().message() : "cancelled";
-  } else if (e.has_commit_class() && e.commit_class().numeric_class() != "test") {
-    text = "CommitClass " + e.commit_class().numeric_class();
   } else if (e.has_report_charge()) {
     text = "ReportCharge " + e.report_charge().charge().machine();
   } else if (e.has_why_reply()) {
@@ -498,8 +497,15 @@ std::string Stage::outcome() const {
   std::string text = pb::JobState_Name(job.state()) + " " + job.reason() + "\n";
   for (pb::TaskResult task : job.result().tasks()) {
     // Who is trusted to answer what alone depends on who was there.
-    if (job.request().adaptive()) task.clear_items_below();
-    if (job.request().adaptive()) task.clear_tolerance();  // It is 0 if no item had two votes.
+    if (wire::has_lone_voters(job.request())) {
+      task.clear_items_below();
+      task.clear_tolerance();  // It is 0 if no item had two votes.
+    }
+    if (job.request().trusted_alone()) {
+      task.clear_least_votes();
+      task.clear_items_trusted_alone();
+    }
+    task.clear_numeric_classes();  // Any supporter can give a value.
     // A provisional score depends on who answered first.
     wire::Notes notes = wire::notes_of(task);
     std::erase_if(

@@ -146,7 +146,7 @@ TEST_P(StoredVotesThatAgree, CostNoFurtherVoteWithoutADisagreement) {
     EXPECT_LE(times, 2) << "once by each coordinator";
 }
 
-TEST_P(StoredVotes, SpotChecksCatchAFaultyTrustedMachineAfterATakeover) {
+TEST_P(StoredVotes, ChecksCatchAFaultyTrustedMachineAfterATakeover) {
   Node& faulty = join("faulty", "ann", true);
   pass(seconds(5));
   pb::Envelope trust = wire::envelope_to_server();
@@ -161,7 +161,6 @@ TEST_P(StoredVotes, SpotChecksCatchAFaultyTrustedMachineAfterATakeover) {
   ASSERT_FALSE(wire::is_over(row().state()));
   world_.kill(faulty);
   lose_records_and_coordinator();
-  // Only a machine without other work does spot checks, so the job must wait for a slow one.
   Node& slow = join("slow", "cat");
   slow.engine.per_item = seconds(40);
   const std::vector<const Node*> honest = {&slow, &join("second", "bob")};

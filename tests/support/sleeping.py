@@ -12,7 +12,7 @@ from .programs import BIN, NEOX
 from .stand_in_engine import StandInEngine
 
 # In place of a machine's seconds per item.
-HANGS, FAILS = "hangs", "fails"
+HANGS, FAILS, WRONG = "hangs", "fails", "wrong"
 
 
 class SleepingPool(Pool):
@@ -30,6 +30,8 @@ class SleepingPool(Pool):
             engine.scores.close()
         elif seconds == FAILS:
             engine.crash_on_every_item()
+        elif seconds == WRONG:
+            engine.answer_wrongly()
         else:
             engine.sleep_per_item(seconds)
         return engine.env

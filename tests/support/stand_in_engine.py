@@ -18,6 +18,7 @@ The folder MUSTER_STAND_IN says what; each where it is there, looked for anew at
     starts    gets a line when a child starts
     scored    if it is there, it gets a line for each item that is answered
     swap      if it is there, the real engine's two most likely choices are exchanged in every answer
+    wrong     if it is there, the last request of each item scores 0 instead of -1
     lists     "cut": the real engine's token lists lose a byte; "top": their last position gets another top token
     engines   gets a line with the engine that a child is started as
     native    if it is there, the native engine refuses every model
@@ -124,6 +125,10 @@ class StandInEngine:
         with open(os.path.join(self.folder, "fail"), "w") as file:
             file.write(text)
 
+    def answer_wrongly(self) -> None:
+        with open(os.path.join(self.folder, "wrong"), "w"):
+            pass
+
     def swap_best_choices(self):
         with open(os.path.join(self.folder, "swap"), "w"):
             pass
@@ -213,8 +218,11 @@ def answer(message, words):
     if is_there("scored"):
         with open(os.path.join(os.environ["MUSTER_STAND_IN"], "scored"), "a") as scored:
             scored.write("item\n")
+    results = [result_of(request, float("nan") if words == "nan" else -1.0) for request in message["requests"]]
+    if is_there("wrong"):
+        results[-1] = result_of(message["requests"][-1], 0.0)
     return {"type": "scores", "id": message["id"], "model_digest": "0" * 64, "computed_tokens": next(COMPUTED_TOKENS),
-            "results": [result_of(request, float("nan") if words == "nan" else -1.0) for request in message["requests"]]}
+            "results": results}
 
 
 def pass_answers(engine, worker):

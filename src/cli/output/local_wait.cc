@@ -19,7 +19,6 @@ std::string local_wait_words(const pb::JobRow& row) {
   switch (wire::waiting_cause(row)) {
     case Cause::kNoCoordinator:
     case Cause::kNoFreeMachine:
-    case Cause::kChoosingClass:
       return "";
     case Cause::kBetweenLeases:
       return "waiting for the engine";

@@ -19,8 +19,6 @@ const pb::JobKey* assignment_of(const pb::Envelope& envelope) {
       return &envelope.frozen_committed().key();
     case pb::Envelope::kLend:
       return &envelope.lend().key();
-    case pb::Envelope::kClassCommitted:
-      return &envelope.class_committed().key();
     case pb::Envelope::kItemsCommitted:
       return &envelope.items_committed().key();
     case pb::Envelope::kVotesCommitted:

@@ -136,8 +136,7 @@ const eval::Item& question() {
   return item;
 }
 
-// A job, of one item unless a test says otherwise, that is under way; its values may be of the
-// classes "a" and "b".
+// A job, of one item unless a test says otherwise, that is under way.
 class RunningJob : public ::testing::Test {
  protected:
   explicit RunningJob(const Before& before = {}) {
@@ -152,8 +151,6 @@ class RunningJob : public ::testing::Test {
     row.set_job("job");
     row.set_run(1);
     row.set_epoch(1);
-    row.add_numeric_classes("a");
-    row.add_numeric_classes("b");
     row.mutable_request()->set_redundancy(2);
     row.mutable_request()->set_quorum_wait_ms(10'000);
     row.add_assignments()->set_epoch(1);
@@ -182,16 +179,11 @@ class RunningJob : public ::testing::Test {
     nothing_new = feed;
     nothing_new.mutable_feed()->clear_records();
     nothing_new.mutable_feed()->set_from(before.read.size());
-    *answer.mutable_class_committed()->mutable_key() = key_of(row);
+    key = key_of(row);
     auto* live = pool_state.mutable_pool_state()->add_live();
     live->set_job("job");
     live->set_run(1);
     live->set_epoch(1);
-  }
-  // Another line, on which the server tells what it knows.
-  Effects reconnect() {
-    (void)coordinator.step(now, LineUp{});
-    return hear(pool_state);
   }
   Effects hear(const pb::Envelope& envelope) { return coordinator.step(now, Received{envelope}); }
   // The store says then that there is nothing new.
@@ -215,12 +207,6 @@ class RunningJob : public ::testing::Test {
     }
     hear(done);
   }
-  static std::string said_class(const Effects& effects) {
-    for (const auto& send : effects.send) {
-      if (send.envelope.has_commit_class()) return send.envelope.commit_class().numeric_class();
-    }
-    return "";
-  }
 
   static bool settles(const Effects& effects) {
     pb::Record body;
@@ -236,7 +222,7 @@ class RunningJob : public ::testing::Test {
   Coordinator coordinator{keys, Rng(1)};
   Instant now;
   bool has_settled = false;  // The item, by what was read.
-  pb::Envelope answer;       // The server's, which knows what has been said to it.
+  pb::JobKey key;
   pb::Envelope nothing_new;  // The store's.
   pb::Envelope pool_state;
 };
@@ -245,8 +231,7 @@ class JobBehindItsFeed : public RunningJob {
  protected:
   Effects add_worker() {
     pb::Envelope lend, ready;
-    *lend.mutable_lend()->mutable_key() = *ready.mutable_ready()->mutable_key() =
-        answer.class_committed().key();
+    *lend.mutable_lend()->mutable_key() = *ready.mutable_ready()->mutable_key() = key;
     lend.mutable_lend()->set_revision(5);
     lend.mutable_lend()->add_loans()->set_machine("w");
     hear(lend);
@@ -317,7 +302,6 @@ class ReusedJob : public RunningJob {
     }
     return earlier;
   }
-  pb::JobKey key = answer.class_committed().key();
   pb::JobResult metrics;
 };
 
@@ -402,21 +386,6 @@ TEST_F(RunningJob, IsNotSpokenOfBeforeItIsKnownWhosePoolItIs) {
   EXPECT_TRUE(hear(pool_state).send.empty());
 }
 
-TEST_F(RunningJob, SaysItsClassesAgainToAServerOnAnOlderCopy) {
-  EXPECT_EQ(said_class(reconnect()), "a");
-  answer.mutable_class_committed()->add_numeric_classes("a");
-  EXPECT_EQ(said_class(hear(answer)), "b");
-  answer.mutable_class_committed()->add_numeric_classes("b");
-  EXPECT_EQ(said_class(hear(answer)), "");
-}
-
-TEST_F(RunningJob, SaysEachClassOnce) {
-  (void)reconnect();
-  answer.mutable_class_committed()->add_numeric_classes("another");  // It has room for no more.
-  EXPECT_EQ(said_class(hear(answer)), "b");
-  EXPECT_EQ(said_class(hear(answer)), "");
-}
-
 // The answer of a machine that was asked for it.
 pb::SignedRecord answer_of(const std::string& public_key, uint32_t item = 0,
                            double loglikelihood = -1) {
@@ -451,7 +420,7 @@ class DamagedCopies : public RunningJob {
 
   bool end_the_job() {
     pb::Envelope lend;
-    *lend.mutable_lend()->mutable_key() = answer.class_committed().key();
+    *lend.mutable_lend()->mutable_key() = key;
     for (const char* name : {"x", "y", "z"}) lend.mutable_lend()->add_loans()->set_machine(name);
     (void)hear(lend);
     const bool at_once = ends_the_job("x");
@@ -461,7 +430,7 @@ class DamagedCopies : public RunningJob {
   bool ends_the_job(const std::string& machine) {
     pb::Envelope unable;
     unable.mutable_from()->set_machine(machine);
-    *unable.mutable_unable()->mutable_key() = answer.class_committed().key();
+    *unable.mutable_unable()->mutable_key() = key;
     *unable.mutable_unable()->mutable_failure() = to_failure({Code::kDataLoss, "damaged"});
     return says(hear(unable), pb::Envelope::kFinish);
   }
@@ -501,7 +470,7 @@ class FailedRun : public RunningJob {
       : RunningJob({"", {answer_of("one"), answer_of("two")}, 2}) {
     if (is_stored) keep(wait(kRepeatEvery));
     pb::Envelope stop;
-    *stop.mutable_stop_job()->mutable_key() = answer.class_committed().key();
+    *stop.mutable_stop_job()->mutable_key() = key;
     failing = hear(stop);
   }
   Effects failing;
@@ -515,7 +484,7 @@ TEST_F(FailedRun, IsReportedOnceTheServerHasKeptWhatSettled) {
   EXPECT_TRUE(says(failing, pb::Envelope::kCommitItems));
   EXPECT_FALSE(says(failing, pb::Envelope::kFinish));
   pb::Envelope kept;
-  *kept.mutable_items_committed()->mutable_key() = answer.class_committed().key();
+  *kept.mutable_items_committed()->mutable_key() = key;
   kept.mutable_items_committed()->set_revision(1);
   EXPECT_TRUE(says(hear(kept), pb::Envelope::kFinish));
 }

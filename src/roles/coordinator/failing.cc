@@ -12,9 +12,11 @@ namespace muster::roles::coordinator {
 
 // Nothing of this job can run.
 bool Failing::cannot_go_on(Instant now) const {
-  if (!coordinator::is_stuck(situation_, now) || classes_.is_asking()) return false;
-  // Without a class nothing has begun, unless it cannot.
-  return !items_.rules().classes.empty() || change_.has_value() || open_objection() != nullptr ||
+  if (!coordinator::is_stuck(situation_, now)) return false;
+  // A job that has had no usable machine waits for one, whatever votes earlier runs have left.
+  const Machines& machines = situation_.machines;
+  return is_refuted() || machines.known().size() > machines.backoffs().all().size() ||
+         change_.has_value() || open_objection() != nullptr ||
          nobody_has_the_model(situation_) != nullptr;
 }
 
@@ -44,8 +46,7 @@ std::optional<Error> Failing::settle_what_waited(Instant now, Effects& effects) 
                            ? "no machine of this pool has the model"
                            : "no machine of this pool can run the model");
   }
-  if (const auto leading_class = settling_.settle_whatever_agrees(now, effects))
-    classes_.ask_for(now, *leading_class, effects);
+  settling_.settle_whatever_agrees(now, effects);
   return std::nullopt;
 }
 

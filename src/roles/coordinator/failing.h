@@ -6,7 +6,6 @@
 #include <string>
 
 #include "base/result.h"
-#include "roles/coordinator/reference_classes.h"
 #include "roles/coordinator/settling.h"
 #include "roles/coordinator/state/situation.h"
 
@@ -27,14 +26,12 @@ class Failing {
   static constexpr Duration kMissingDirectoryWait = seconds(5);
 
   // What `situation` looks at, and the other parts, outlive the object.
-  Failing(size_t redundancy, Duration quorum_wait, const Situation& situation, Settling& settling,
-          ReferenceClasses& classes)
+  Failing(size_t redundancy, Duration quorum_wait, const Situation& situation, Settling& settling)
       : redundancy_(redundancy),
         quorum_wait_(quorum_wait),
         situation_(situation),
         items_(situation.items),
-        settling_(settling),
-        classes_(classes) {}
+        settling_(settling) {}
 
   // Records a machine's report that the model would fail on every machine.
   [[nodiscard]] std::optional<Error> object(const std::string& machine, const Error& error);
@@ -71,7 +68,6 @@ class Failing {
   Situation situation_;
   const Items& items_;
   Settling& settling_;
-  ReferenceClasses& classes_;
   std::map<std::string, Error> objections_;  // By machine.
   std::set<std::string> holders_;  // Machines that have loaded the model, and may still have it.
   std::optional<Error> change_;

@@ -30,8 +30,7 @@ class FailingTest : public SituationStage {
                     setting.redundancy,
                     setting.lone_voters,
                     {items, leases, machines, owners, standings, journal, leasing}};
-  ReferenceClasses classes{key};
-  Failing failing{setting.redundancy, kQuorumWait, situation(), settling, classes};
+  Failing failing{setting.redundancy, kQuorumWait, situation(), settling};
 };
 
 // ---- Machines that say that it cannot work.

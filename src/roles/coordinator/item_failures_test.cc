@@ -87,7 +87,7 @@ TEST_F(ItemFailuresTest, ATaskFailsOnceItemsFromAllItsPartsHave) {
 }
 
 TEST_F(ItemFailuresTest, BadTasksSpareOneThatHasNotBeenTried) {
-  Items job{1, [](const Item&) { return size_t{1}; }};
+  Items job{1};
   job.freeze(std::make_shared<FrozenTasks>(6, items.frozen().tasks().front()), rng);
   Leasing its_leasing{key, keys, job, leases, machines, rng};
   Settling its_settling{

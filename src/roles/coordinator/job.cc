@@ -10,7 +10,6 @@
 #include "roles/coordinator/results/model_note.h"
 #include "roles/coordinator/scheduling/allocation.h"
 #include "roles/coordinator/scheduling/waiting.h"
-#include "roles/coordinator/state/voters.h"
 #include "wire/bounds.h"
 #include "wire/envelope.h"
 #include "wire/failure.h"
@@ -57,8 +56,8 @@ Job::Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now, const std::stri
       key_(key_of(row_)),
       rng_(rng),
       started_(now),
-      items_(redundancy(),
-             [this](const Item& item) { return votes_enough(situation(), item, redundancy()); }),
+      items_(redundancy(), lone_voters(),
+             [this](const std::string& machine) { return situation().may_answer_alone(machine); }),
       chunks_(key_, redundancy(), wire::has_files(row_.request())),
       journal_(key_, keys, run_secret),
       grants_(keys),
@@ -69,14 +68,12 @@ Job::Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now, const std::stri
       settling_(key_, redundancy(), lone_voters(),
                 {items_, leases_, machines_, owners_, standings_, journal_, leasing_,
                  wire::route_of(row_).is_upload()}),
-      classes_(key_),
-      failing_(redundancy(), quorum_wait(), situation(), settling_, classes_),
+      failing_(redundancy(), quorum_wait(), situation(), settling_),
       item_failures_(key_, quorum_wait(), situation(), items_, settling_),
-      quorum_waits_(redundancy(), quorum_wait(), situation(), settling_, classes_),
+      quorum_waits_(redundancy(), quorum_wait(), situation(), settling_),
       supervising_(key_, row_.assignments(),
                    {items_, leases_, machines_, leasing_, owners_, standings_, settling_, journal_,
                     grants_, failing_, item_failures_, report_}) {
-  items_.set_classes({row_.numeric_classes().begin(), row_.numeric_classes().end()});
   if (!row_.model().path().empty() && !row_.model().has_shared()) failing_.expect_local_model();
   machines_.trust.set_researcher(row_.researcher());
   if (is_taken_over()) machines_.supply.expect_others(now + kServerGrace);
@@ -108,7 +105,7 @@ void Job::on_frozen(Instant now, const RequestsFrozen& frozen, Effects& effects)
     if (const Status opened = open(*tasks_); !opened) return give_up(opened.error(), effects);
   } else {
     reusable_.add(frozen.reusable);
-    settling_.take_reusable(frozen.reusable);
+    settling_.take_reusable(frozen.reusable, is_taken_over());
     items_.freeze(tasks_, rng_);
   }
   if (const std::string& why = items_.frozen().too_large(); !why.empty()) {
@@ -148,8 +145,6 @@ void Job::on_message(Instant now, const pb::Envelope& envelope, Effects& effects
       return on_frozen_committed(effects);
     case pb::Envelope::kLend:
       return supervising_.on_lend(now, envelope.lend(), effects);
-    case pb::Envelope::kClassCommitted:
-      return on_class_committed(now, envelope.class_committed(), effects);
     case pb::Envelope::kItemsCommitted:
       return chunks_.on_committed(envelope.items_committed());
     case pb::Envelope::kVotesCommitted:
@@ -199,7 +194,6 @@ void Job::on_line(Instant now, bool up) {
   machines_.supply.on_line(now, up);
   excuse_waits(now);
   if (!up) return;
-  classes_.say_again(items_.rules());
   chunks_.say_again();
   open_votes_.send_again();
   on_resumed(now);
@@ -238,6 +232,7 @@ void Job::advance(Instant now, Effects& effects) {
   if (phase_ == Phase::kRunning && !reusable_.empty()) reuse_next(now, effects);
   if (phase_ == Phase::kRunning && reusable_.empty())
     pages_.has_ended() ? close(now, effects) : run(now, effects);
+  if (phase_ == Phase::kRunning) settling_.reopen_contradicted(now, effects);
   if (items_.can_grow() && phase_ <= Phase::kRunning) advance_open(now, effects);
   for (const std::string& machine : leases_.take_changed_machines()) {
     work_log_.on_leases_changed(now, machine);
@@ -283,7 +278,6 @@ void Job::check() const {
   leases_.check();
   machines_.check();
   standings_.check();
-  classes_.check(items_.rules());
   report_.check();
 }
 
@@ -301,15 +295,11 @@ void Job::run(Instant now, Effects& effects) {
   settling_.watch_owners(now, effects);
   settling_.continue_texts(now, effects);
   supervising_.prepare_machines(now, effects);
-  classes_.keep(now, situation(), leasing_.has_changed(), quorum_wait(), effects);
-  if (classes_.allows_leases(now, items_.rules(), effects) &&
-      now - behind_since.value_or(now) < Feeds::kMaxLag)
+  if (now - behind_since.value_or(now) < Feeds::kMaxLag)
     leasing_.grant_all(now, situation(), effects);
   settling_.settle_provisional(now, effects);
   quorum_waits_.watch(now, effects);
   give_up_if(failing_.settle_what_waited(now, effects), effects);
-  const bool may_add_class = items_.rules().classes.size() < Items::kMostClasses;
-  if (may_add_class && (classes_.is_asking() || classes_.is_lost())) item_failures_.excuse(now);
   item_failures_.watch(now, effects);
   standings_.send_due(now, effects);
 }
@@ -347,8 +337,7 @@ void Job::on_put_refused(Instant now, const std::string& store, const pb::PutRef
 void Job::begin_running(Instant now, Effects& effects) {
   if (!pages_.has_read_assigned()) return;
   // Before the server has said whose votes count, and whether of distinct owners, nothing settles.
-  if (!journal_.all_read() || !machines_.supply.has_heard() || !classes_are_known(now, effects))
-    return;
+  if (!journal_.all_read() || !machines_.supply.has_heard()) return;
   // A text whose first segments were adopted could no longer be replaced by its stored whole.
   if (!reusable_.empty()) reuse_next(now, effects);
   if (!reusable_.empty()) return;
@@ -364,24 +353,6 @@ void Job::reuse_next(Instant now, Effects& effects) {
       .distinct_owners = owners_.are_many() || machines_.supply.may_return(now),
       .is_adopted = [this](const Item& item) { return settling_.will_adopt(item); }};
   for (const std::string& machine : reusable_.reuse(now, rules, effects)) settling_.doubt(machine);
-}
-
-// A row that was restored from an older copy may lack the class of what was settled since.
-bool Job::classes_are_known(Instant now, Effects& effects) {
-  const std::string* unknown = settling_.unknown_class();
-  if (unknown == nullptr) return true;
-  MUSTER_PROBE("what was settled is of a class that the row does not know");
-  classes_.insist(now, *unknown, effects);
-  return false;
-}
-
-void Job::on_class_committed(Instant now, const pb::ClassCommitted& committed, Effects& effects) {
-  auto classes = classes_.on_committed(now, committed, items_.rules(), effects);
-  if (!classes) return;
-  const bool is_first = items_.rules().classes.empty();
-  items_.set_classes(std::move(*classes));
-  if (is_first && phase_ == Phase::kRunning) settling_.discard_other_drafts(effects);
-  settling_.recount_all(now, effects);
 }
 
 // ---- What the server is told.
@@ -456,6 +427,8 @@ void Job::wait_for_news(Instant now, Effects& effects) {
   if (!news_end_) news_end_ = now + kNewsWait;
   if (chunks_.is_unheard()) report(now, effects);
   if (early_scores_.has_news() || chunks_.has_news()) return;
+  // A later run must find every contradiction.
+  if (open_votes_.has_news() && !items_.contradictions().empty()) return;
   const bool has_more = (finish_.has_failure() && open_votes_.has_news()) ||
                         items_.progress().acknowledged() < items_.progress().settled();
   if (has_more && now < *news_end_) return effects.wake_by(*news_end_);
@@ -524,7 +497,7 @@ WaitReason Job::waiting_reason(Instant now) const {
     return quorum_waits_.waiting_reason();
   if (std::string reason = item_failures_.waiting_reason(); !reason.empty())
     return {std::move(reason)};
-  return coordinator::waiting_reason(situation(), classes_.is_lost(), failing_.is_stuck());
+  return coordinator::waiting_reason(situation(), failing_.is_stuck());
 }
 
 }  // namespace muster::roles::coordinator

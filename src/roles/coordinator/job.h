@@ -10,7 +10,6 @@
 #include "roles/coordinator/item_failures.h"
 #include "roles/coordinator/quorum_waits.h"
 #include "roles/coordinator/record_intake.h"
-#include "roles/coordinator/reference_classes.h"
 #include "roles/coordinator/results/early_scores.h"
 #include "roles/coordinator/results/item_chunks.h"
 #include "roles/coordinator/results/report.h"
@@ -122,8 +121,6 @@ class Job {
   void on_put_refused(Instant now, const std::string& store, const pb::PutRefused& refused);
   void begin_running(Instant now, Effects& effects);
   void reuse_next(Instant now, Effects& effects);
-  [[nodiscard]] bool classes_are_known(Instant now, Effects& effects);
-  void on_class_committed(Instant now, const pb::ClassCommitted& committed, Effects& effects);
   void run(Instant now, Effects& effects);
   void begin_evaluating(Instant now, Effects& effects);
   void ask_compute(Effects& effects) const;
@@ -175,7 +172,6 @@ class Job {
   Owners owners_;
   Standings standings_;
   Settling settling_;
-  ReferenceClasses classes_;
   Failing failing_;
   ItemFailures item_failures_;
   QuorumWaits quorum_waits_;

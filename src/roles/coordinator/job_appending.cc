@@ -14,7 +14,7 @@ Status Job::open(const FrozenTasks& tasks) {
                         tasks.front().scoring.metrics.empty();
   if (!is_valid)
     return fail(Code::kInvalidArgument, "an open job must have one unscored task without items");
-  items_.open_job(tasks.front(), key_.job());
+  items_.open_job(tasks.front(), key_.job(), rng_.fork("lots").next());
   return {};
 }
 
@@ -51,7 +51,7 @@ void Job::on_pages_read(Instant now, const AppendedRead& read, Effects& effects)
         effects);
   }
   pages_.on_read();
-  // Waits for other owners and classes count from the last vote, and idle time is not part of them.
+  // Waits for other owners count from the last vote, and idle time is not part of them.
   if (items_.progress().open() == 0) owners_.on_vote(now);
   const auto first = static_cast<uint32_t>(items_.size());
   items_.append(*read.items);

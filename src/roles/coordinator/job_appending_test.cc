@@ -32,7 +32,6 @@ class OpenSuccessor : public testing::Test {
     row.set_job("job");
     row.set_run(1);
     row.set_epoch(2);
-    row.add_numeric_classes("a");
     row.add_appended()->set_items(1);
     row.mutable_request()->set_is_open(true);
     row.mutable_request()->set_redundancy(2);

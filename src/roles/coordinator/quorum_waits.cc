@@ -24,7 +24,7 @@ void QuorumWaits::watch(Instant now, Effects& effects) {
     since = std::max(since.value_or(now), excused_);
     if (const Instant due = *since + wait_for(now, item); now < due) {
       effects.wake_by(due);
-    } else if (!classes_.is_asking()) {
+    } else {
       since = now;
       end_wait(now, item, effects);
     }
@@ -52,7 +52,7 @@ bool QuorumWaits::lacks_voter(Instant now, const Item& item) const {
 }
 
 bool QuorumWaits::is_held(const Item& item) const {
-  if (!item.is_open() || item.votes.size() == 0 || item.votes.disputed()) return false;
+  if (!item.is_open() || item.votes.size() == 0 || item.is_contested()) return false;
   if (!situation_.holders(item).empty() || has_trusted_or_own_vote(item)) return false;
   return item.needed == 0 || needs_another_machine(situation_, item);
 }
@@ -80,7 +80,7 @@ bool QuorumWaits::has_trusted_or_own_vote(const Item& item) const {
 Duration QuorumWaits::wait_for(Instant now, const Item& item) const {
   const bool has_waited = is_pool_small_ || (item.previous != nullptr &&
                                              item.previous->votes_at_settling < redundancy_);
-  const bool is_disputed = item.votes.disputed() || item.awaits_recheck();
+  const bool is_disputed = item.is_contested() || item.votes.awaits_recheck();
   if (has_waited && !is_disputed && has_trusted_or_own_vote(item)) return {};
   if (situation_.owners.has_queued_workers()) return quorum_wait_ + kMaxQueueWait;
   if (situation_.machines.supply.others_may_come(now)) return quorum_wait_ + kMaxWaitForOthers;
@@ -89,6 +89,10 @@ Duration QuorumWaits::wait_for(Instant now, const Item& item) const {
 
 void QuorumWaits::note_reason(const Item& item) {
   if (reason_.cause == Cause::kReplyHeld) return;
+  if (item.votes.count().is_contradicted) {
+    reason_ = votes_differ(parties_to(item));
+    return;
+  }
   if (item.votes.disputed() || has_trusted_or_own_vote(item)) {
     reason_ = too_few_voters(situation_.owners.has_queued_workers());
     return;
@@ -102,12 +106,10 @@ void QuorumWaits::note_reason(const Item& item) {
 }
 
 void QuorumWaits::end_wait(Instant now, const Item& item, Effects& effects) {
-  const size_t votes = item.votes.size();
-  if (const auto leading_class = settling_.settle_whatever_agrees(now, {item.index()}, effects))
-    classes_.ask_for(now, *leading_class, effects);
+  settling_.settle_whatever_agrees(now, item, effects);
   if (item.is_settled()) is_pool_small_ = item.votes_at_settling < redundancy_;
-  // The next round opens a further segment, leases a repaired text, or ends the other waits.
-  if (!item.is_open() || item.votes.size() != votes) effects.wake_by(now);
+  // The next round opens a further segment, leases a disputed text, or ends the other waits.
+  if (!item.is_open() || item.votes.has_asked_again()) effects.wake_by(now);
 }
 
 }  // namespace muster::roles::coordinator

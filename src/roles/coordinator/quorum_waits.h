@@ -6,7 +6,6 @@
 #include <optional>
 
 #include "base/cause.h"
-#include "roles/coordinator/reference_classes.h"
 #include "roles/coordinator/settling.h"
 #include "roles/coordinator/state/situation.h"
 
@@ -22,12 +21,11 @@ class QuorumWaits {
  public:
   // The parts, and those that `situation` refers to, outlive the object.
   QuorumWaits(size_t redundancy, Duration quorum_wait, const Situation& situation,
-              Settling& settling, ReferenceClasses& classes)
+              Settling& settling)
       : redundancy_(redundancy),
         quorum_wait_(quorum_wait),
         situation_(situation),
-        settling_(settling),
-        classes_(classes) {}
+        settling_(settling) {}
 
   void add(uint32_t item) { waits_.emplace(item, std::nullopt); }
   // Costs a pass over the unanswered items. With hundreds of them, several calls share one.
@@ -55,7 +53,6 @@ class QuorumWaits {
   Duration quorum_wait_;
   Situation situation_;
   Settling& settling_;
-  ReferenceClasses& classes_;
   // By unanswered item: since when no machine can add a vote.
   std::map<uint32_t, std::optional<Instant>> waits_;
   bool is_pool_small_ = false;

@@ -1,5 +1,6 @@
 #include "roles/coordinator/reuse.h"
 
+#include <algorithm>
 #include <set>
 #include <string>
 
@@ -29,17 +30,23 @@ Reused reuse_answers(ReusableAnswers answers, const ReuseRules& rules, const Sta
   Reused reused;
   while (const auto answer = answers.take()) {
     const auto& [index, result] = *answer;
-    if (index >= items.size() || result.request_digest() != items[index].digest() ||
-        result.responses_size() != items[index].request_count())
-      continue;
+    if (index >= items.size() || result.request_digest() != items[index].digest()) continue;
+    const Item& item = items[index];
     const size_t votes = reusable_votes(result, rules, standings);
-    const bool is_taken = votes > 0 && votes >= rules.votes && items[index].is_open() &&
-                          !rules.is_adopted(items[index]);
     for (const pb::ItemVote& vote : result.dissent()) {
       if (is_own_answer(result)) reused.outvoted.insert(vote.machine());
-      if (vote.contested() && votes > 0 && (is_taken || is_own_answer(result)))
-        items.note_stored_contest(index, votes);
+      // Only an answer with one vote comes along with open votes.
+      const bool has_one_vote = result.votes_size() < 2 || result.segment_votes() == 1;
+      if (vote.contested() && has_one_vote && item.is_open())
+        items.add_objector(index, vote.machine());
     }
+    const bool is_enough = votes >= std::max<size_t>(rules.votes, 1) &&
+                           (votes > 1 || !item.votes.count().is_contradicted);
+    const bool is_taken = is_enough && result.responses_size() == item.request_count() &&
+                          item.is_open() && !rules.is_adopted(item);
+    if (votes > 1 && (is_taken || is_own_answer(result)) &&
+        std::ranges::any_of(result.dissent(), &pb::ItemVote::contested))
+      items.note_won_by_one_owner(index);
     if (!is_taken) continue;
     Vote value;
     value.numeric_class = result.votes(0).numeric_class();

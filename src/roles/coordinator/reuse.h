@@ -23,7 +23,8 @@ struct Reused {
   std::set<std::string> outvoted;  // The machines that the run's own answers have outvoted.
 };
 
-// Settles each open item whose earlier answer meets the rules and has no quarantined voter.
+// Settles each open item whose earlier answer meets the rules and has no quarantined voter. One
+// vote is never enough for an item that is known to be contradicted.
 Reused reuse_answers(ReusableAnswers answers, const ReuseRules& rules, const Standings& standings,
                      Items& items);
 

@@ -8,9 +8,10 @@
 
 #include "base/probe.h"
 #include "base/token_lists.h"
+#include "roles/coordinator/scheduling/waiting.h"
 #include "roles/coordinator/state/drafts.h"
-#include "roles/coordinator/state/judging.h"
 #include "roles/coordinator/state/voters.h"
+#include "roles/coordinator/voting/judging.h"
 #include "wire/segments.h"
 #include "wire/short_id.h"
 
@@ -51,22 +52,16 @@ std::string settled_digest(const Items& items, const Item& item) {
   return item.segment > 0 || items.can_grow() ? item.digest() : "";
 }
 
-// Whether a valid answer is ignored. Its machine is neither credited nor charged.
-bool is_no_vote(const Item& item, const Vote& vote) {
-  if (item.is_reused || item.has_failed) return true;
-  if (item.is_settled() && item.votes.has_reused(vote.machine)) return true;
-  if (!item.generates() || item.is_settled() || item.votes.has(vote.machine)) return false;
-  const bool missed = missed_a_draft(item, vote);
-  if (missed) MUSTER_PROBE("a text is generated without an earlier one as a draft");
-  return missed;
-}
-
 // Moves the responses out of a record that has to wait, as most do after a takeover.
 Responses take_responses(google::protobuf::RepeatedPtrField<pb::Response>& from, TextStore& texts) {
   Responses responses(from.begin(), from.end());
   google::protobuf::RepeatedPtrField<pb::Response>().Swap(&from);
   texts.store(responses);
   return responses;
+}
+
+bool is_contradicted_value(const Item& item) {
+  return item.votes_at_settling == 1 && item.votes.count().is_contradicted;
 }
 
 // Of no machine.
@@ -112,7 +107,7 @@ bool Settling::add_vote(Instant now, const OpenedRecord& opened, const std::stri
         {.job = key_.job(), .machine = opened.machine});
     return false;
   }
-  const bool was_disputed = item.votes.disputed();
+  const bool was_contested = item.is_contested();
   Vote vote{opened.machine,
             owner,
             opened.digest,
@@ -122,32 +117,33 @@ bool Settling::add_vote(Instant now, const OpenedRecord& opened, const std::stri
             is_late};
   vote.tolerance = answer.tolerance();
   vote.choices = choices_of(item.for_scoring(), vote.responses);
-  const pb::GrantTerms terms =
-      item.generates() || is_no_vote(item, vote) ? terms_of(answer) : pb::GrantTerms();
-  if (item.generates()) describe_generation(item, terms, vote);
-  const LeaseId lease{opened.record.epoch(), terms.lease()};
-  const bool was_recalled = item.is_open() && parts_.leases.was_recalled(lease, item.index());
-  if (was_recalled && !contradicts_a_vote(item, vote)) return true;
-  if (is_no_vote(item, vote)) {
-    parts_.leasing.release(now, lease, opened.machine, item.index());
-    return true;
-  }
+  if (item.generates()) describe_generation(item, opened.record.epoch(), terms_of(answer), vote);
+  const LeaseId lease{vote.turn.first, vote.turn.second};
+  vote.is_late |= parts_.leases.was_recalled(lease, item.index());
   if (vote.is_late) MUSTER_PROBE("an answer comes when its machine's turn is over");
-  if (item.is_settled()) judge(now, item, vote, effects);
-  const auto repaired = repaired_voters(item, vote);
-  if (running_ && !vote.responses.front().continues())
-    parts_.machines.speeds.note_answer(opened.machine, item.bytes);
+  const bool ends_text = !vote.responses.front().continues();
+  if (parts_.standings.is_quarantined(opened.machine))
+    (void)parts_.items.distrust(item.index(), opened.machine);
   if (parts_.items.vote(item.index(), std::move(vote)) != ItemVotes::Added::kNew) return true;
-  if (!repaired.empty()) withdraw_repaired(now, item, repaired, effects);
-  parts_.owners.on_vote(now);
-  parts_.machines.on_served(opened.machine);
-  if (item.generates()) parts_.leasing.close_text(now, opened.machine, item, effects);
   recount(item);
-  if (item.votes.disputed() && !was_disputed && !item.is_settled()) {
+  const Vote* standing = item.votes.find(opened.machine);
+  const bool stands = standing != nullptr && standing->digest == opened.digest;
+  if (stands) {
+    if (running_ && ends_text) parts_.machines.speeds.note_answer(opened.machine, item.bytes);
+    note_repairs(now, item, *standing, effects);
+    parts_.owners.on_vote(now);
+    parts_.machines.on_served(opened.machine);
+    if (item.generates()) parts_.leasing.close_text(now, opened.machine, item, effects);
+  } else if (item.generates()) {
+    MUSTER_PROBE("a text is set aside, and its machine may vote again");
+    parts_.leasing.release(now, lease, opened.machine, item.index());
+  }
+  if (item.is_contested() && !was_contested && !item.is_settled()) {
     effects.warn("item " + std::to_string(answer.item()) + ": the answer of " +
                      short_id(opened.machine) + " does not agree; another machine is asked",
                  {.job = key_.job(), .machine = opened.machine});
   }
+  if (item.is_settled()) judge_votes(now, item, effects);
   if (running_) settle_if_agreed(now, item, redundancy_, effects);
   if (item.generates()) {
     parts_.leasing.stop_needless(item, effects);
@@ -157,17 +153,19 @@ bool Settling::add_vote(Instant now, const OpenedRecord& opened, const std::stri
   return true;
 }
 
-void Settling::withdraw_repaired(Instant now, const Item& item,
-                                 const std::vector<std::string>& machines, Effects& effects) {
-  MUSTER_PROBE("a text is repaired");
-  parts_.items.repair(item.index(), machines);
+void Settling::note_repairs(Instant now, const Item& item, const Vote& repair, Effects& effects) {
+  if (!item.is_open() || !item.votes.awaits_recheck()) return;
+  std::set<std::string> machines;
+  for (const Vote& vote : item.votes.ballot().votes) {
+    if (item.votes.is_repaired(vote.machine) && repair.rejected(vote.text))
+      machines.insert(vote.machine);
+  }
   for (const std::string& machine : machines) {
+    MUSTER_PROBE("a text is repaired");
+    parts_.items.choose(item.index(), "", now);
     effects.note(parts_.items.frozen().name_of(item) + ": the text of " + short_id(machine) +
                      " was repaired, and is checked again",
                  {.job = key_.job(), .machine = machine});
-    for (const LeaseId& id : std::set(parts_.leases.with(item.index()))) {
-      parts_.leasing.release(now, id, machine, item.index());
-    }
   }
 }
 
@@ -180,7 +178,9 @@ void Settling::take_settled(const OpenedRecord& opened) {
                          settled.responses_size() == parts_.items[settled.item()].request_count());
   if (!believed || running_) return;
   Adopted& best = adopted_[{settled.item(), settled.request_digest()}];
-  if (epoch <= best.epoch) return;
+  // Within an epoch, a value with one vote can be followed by one with more.
+  if (std::pair(epoch, settled.votes_size()) < std::pair(best.epoch, best.settled.votes_size()))
+    return;
   best = {epoch, settled};
   best.responses = take_responses(*best.settled.mutable_responses(), parts_.items.text_store());
 }
@@ -201,11 +201,9 @@ bool Settling::will_adopt(const Item& item) const {
 
 void Settling::doubt(const std::string& machine) {
   parts_.standings.doubt(machine);
-  refresh_votes_of(machine);
+  parts_.items.recount_votes_of(machine);
 }
 
-// They precede the records, because they counted together. A record that repeats one is ignored,
-// and a later one meets them as it did the first time.
 void Settling::add_stored_votes(const Item& item) {
   for (Vote& vote : first_votes_.find(item, parts_.items.frozen().stride())) {
     MUSTER_PROBE("a stored vote is used");
@@ -218,8 +216,19 @@ void Settling::adopt_if_settled(Instant now, const Item& item, Effects& effects)
   if (item.is_ahead) return;
   const auto found = adopted_.extract({item.index(), settled_digest(parts_.items, item)});
   if (found.empty() || !item.is_open()) return;
-  if (std::ssize(found.mapped().responses) == item.request_count())
-    adopt(now, found.mapped(), effects);
+  const Adopted& adopted = found.mapped();
+  if (std::ssize(adopted.responses) != item.request_count()) return;
+  const auto votes = static_cast<size_t>(std::max(1, adopted.settled.votes_size()));
+  Vote value = value_of(adopted.settled, adopted.responses);
+  if (votes == 1 && decide(item.votes.ballot(), {}, {&value, votes}).is_contradicted) {
+    MUSTER_PROBE("a contradicted value is not adopted");
+    // The value's own vote may be lost.
+    if (!item.votes.count().is_contradicted) parts_.items.add_objector(item.index(), "");
+    return;
+  }
+  // The value and the votes stay as they are; the record is this epoch's.
+  MUSTER_PROBE("a settled item is adopted");
+  settle(now, adopted.settled, std::move(value), votes, effects);
 }
 
 void Settling::continue_texts(Instant now, Effects& effects) {
@@ -262,85 +271,117 @@ void Settling::open_item(Instant now, const Item& item, Effects& effects) {
   settle_if_agreed(now, item, redundancy_, effects);
 }
 
-// The value and the votes stay as they are; the record is this epoch's.
-void Settling::adopt(Instant now, const Adopted& adopted, Effects& effects) {
-  MUSTER_PROBE("a settled item is adopted");
-  const pb::Settled& settled = adopted.settled;
-  settle(settled, adopted.responses, static_cast<size_t>(std::max(1, settled.votes_size())));
-  const Item& item = parts_.items[settled.item()];
-  for (const Vote& vote : item.votes.all()) judge(now, item, vote, effects);
+void Settling::settle(Instant now, const pb::Settled& settled, Vote value, size_t votes,
+                      Effects& effects) {
+  parts_.journal.write(settled, value.responses);
+  parts_.items.settle(settled.item(), std::move(value), votes, settled.trusted_alone());
+  judge_votes(now, parts_.items[settled.item()], effects);
 }
 
-void Settling::settle(const pb::Settled& settled, Responses responses, size_t votes) {
-  parts_.items.settle(settled.item(), value_of(settled, responses), votes, settled.trusted_alone());
-  parts_.journal.write(settled, std::move(responses));
+Decision Settling::decision_on(const Item& item, size_t votes) const {
+  VotingRules rules = parts_.items.rules_of(item);
+  rules.votes = votes;
+  rules.first_class = parts_.machines.first_class();
+  return decide(item.votes.ballot(), rules);
 }
 
-void Settling::settle_if_agreed(Instant now, const Item& item, size_t enough, Effects& effects) {
-  if (!item.is_open() || item.is_ahead) return;
-  const auto agreeing = item.votes.settled_by(enough, parts_.items.rules_of(item));
-  if (!agreeing) return;
-  const Vote& value = *agreeing->front();
+void Settling::settle_if_agreed(Instant now, const Item& item, size_t votes, Effects& effects) {
+  if (!item.is_open() || item.is_ahead || item.votes.size() < votes) return;
+  const Decision decision = decision_on(item, votes);
+  if (decision.missing == 0) settle_as(now, item, decision, effects);
+}
+
+void Settling::settle_as(Instant now, const Item& item, const Decision& decision,
+                         Effects& effects) {
+  if (is_held(item, decision)) return;
+  const Vote& value = *decision.supporters.front();
   pb::Settled settled;
   settled.set_item(item.index());
   settled.set_request_digest(settled_digest(parts_.items, item));
-  for (const Vote* vote : *agreeing) settled.add_votes(std::string(vote->digest.view()));
+  for (const Vote* vote : decision.supporters) {
+    if (vote == &value || !item.is_late(*vote)) settled.add_votes(std::string(vote->digest.view()));
+  }
   settled.set_numeric_class(value.numeric_class);
   settled.set_model_digest(value.model_digest);
   // One vote confirms nothing, so its own measurement is not the item's tolerance.
-  if (agreeing->size() > 1) settled.set_tolerance(item.votes.tolerance());
-  const size_t votes = item.votes.count(*agreeing, parts_.items.rules_of(item));
-  if (is_held(*agreeing, votes)) return;
-  settled.set_trusted_alone(item.provisional && votes == 1);
-  settle(settled, value.responses, votes);
+  if (settled.votes_size() > 1) settled.set_tolerance(decision.tolerance);
+  settled.set_trusted_alone(item.votes.count().is_lone && decision.support == 1);
   if (!item.generates() || !value.responses.front().continues()) {
     effects.count(Count::What::kItemSettled, parts_.is_upload
                                                  ? Count::kUploadedTask
                                                  : parts_.items.frozen().tasks()[item.task].task);
   }
-  for (const Vote& vote : item.votes.all()) judge(now, item, vote, effects);
+  settle(now, settled, value_of(settled, value.responses), decision.support, effects);
   parts_.leasing.stop_needless(item, effects);
 }
 
-bool Settling::is_held(const ItemVotes::Candidate& agreeing, size_t votes) const {
+bool Settling::is_held(const Item& item, const Decision& decision) const {
   const auto may_stand_alone = [this](const Vote* vote) {
     return parts_.machines.trust.is_trusted_or_own(vote->machine);
   };
-  if (!parts_.items.can_grow() || std::ranges::any_of(agreeing, may_stand_alone)) return false;
-  // `votes` may count several machines of one owner.
+  if (!parts_.items.can_grow() || std::ranges::any_of(decision.supporters, may_stand_alone))
+    return false;
+  // The support may count several machines of one owner.
   std::set<std::string> owners;
-  for (const Vote* vote : agreeing) {
-    if (!vote->is_late) owners.insert(vote->owner);
+  for (const Vote* vote : decision.supporters) {
+    if (!item.is_late(*vote)) owners.insert(vote->owner);
   }
-  return std::min(votes, owners.size()) < redundancy_;
+  return std::min(decision.support, owners.size()) < redundancy_;
 }
 
-// Everything else is settled, and every check has come out well: what trusted machines said alone
-// stands.
+void Settling::reopen_contradicted(Instant now, Effects& effects) {
+  std::erase_if(contradicted_, [&](uint32_t index) {
+    const Item& whole = parts_.items.outcome(index % parts_.items.frozen().stride());
+    if (!whole.acknowledged || whole.is_settled_segment()) return whole.has_failed;
+    // An earlier segment may have settled on other tokens since.
+    if (!parts_.items.has(index) || !is_contradicted_value(parts_.items[index])) return true;
+    MUSTER_PROBE("the only vote on a settled item is contradicted");
+    parts_.items.reopen(index);
+    const Item& item = parts_.items[index];
+    effects.wake_by(now);
+    effects.warn(parts_.items.frozen().name_of(item) +
+                     ": its only vote is contradicted; another machine is asked",
+                 {.job = key_.job()});
+    for (const std::string& machine : parts_.standings.quarantined())
+      (void)parts_.items.distrust(index, machine);
+    recount_and_settle(now, item, effects);
+    return true;
+  });
+}
+
 void Settling::settle_provisional(Instant now, Effects& effects) {
+  constexpr int kPartForChecks = 10;  // Of the time that the other work took.
   const VoteDemand& demand = parts_.items.demand();
-  if (demand.provisional() == 0 || !demand.ahead().empty()) return;
-  if (demand.provisional() == parts_.items.progress().open()) keep_provisional(now, effects);
+  const size_t checks = lone_voters_ == LoneVoters::kTrusted ? demand.lone_checks().size() : 0;
+  const size_t lone = demand.provisional() + checks;
+  if (lone == 0 || !demand.ahead().empty() || lone < parts_.items.progress().open()) {
+    if (demand.unanswered() > 0) only_checks_since_.reset();
+    return;
+  }
+  const Instant since = *(only_checks_since_ = only_checks_since_.value_or(now));
+  const Instant limit = since + (since - begun_) / kPartForChecks;
+  if (checks > 0 && !should_skip_checks(situation(), now, limit - now)) {
+    if (now < limit) effects.wake_by(limit);
+    return;
+  }
+  if (checks > 0) MUSTER_PROBE("a job ends without some of its checks");
+  settle_lone_answers(now, /*with_checks=*/true, effects);
 }
 
 void Settling::keep_provisional(Instant now, Effects& effects) {
-  const auto is_disputed = [](const Item& item) { return item.is_open() && item.votes.disputed(); };
-  if (std::ranges::any_of(parts_.items, is_disputed)) return;
-  for (const Item& item : parts_.items) {
-    if (item.provisional) settle_if_agreed(now, item, 1, effects);
-  }
+  settle_lone_answers(now, /*with_checks=*/false, effects);
 }
 
-const std::string* Settling::unknown_class() const {
-  for (const auto& [item, adopted] : adopted_) {
-    const std::string& its_class = adopted.settled.numeric_class();
-    if (!parts_.items.rules().may_give(its_class)) return &its_class;
+void Settling::settle_lone_answers(Instant now, bool with_checks, Effects& effects) {
+  for (const Item& item : parts_.items) {
+    if (item.provisional || (with_checks && item.is_open() && item.votes.count().is_lone))
+      settle_as(now, item, decision_on(item, redundancy_), effects);
   }
-  return nullptr;
 }
 
 void Settling::begin(Instant now, Effects& effects) {
   running_ = true;
+  begun_ = now;
   parts_.owners.on_vote(now);
   for (const Item& item : parts_.items) adopt_if_settled(now, item, effects);
   watch_owners(now, effects);
@@ -353,35 +394,18 @@ void Settling::begin(Instant now, Effects& effects) {
 // Where owners have no vote to add and do not agree, those that came late are heard before the
 // machines of one count as several.
 void Settling::recount(const Item& item) {
-  if (!item.segments.empty()) return;
+  if (!item.is_open()) return;
   const bool are_exhausted = owners_are_exhausted(situation(), item);
-  const bool hears_all = are_exhausted && !item.is_settled() && item.votes.disputed();
-  if (hears_all) parts_.items.accept_late(item.index());
-  const bool by_machine =
-      are_exhausted && !(hears_all && item.votes.settled_by(redundancy_, parts_.items.rules()));
+  const bool hears_all = are_exhausted && item.votes.disputed();
+  if (hears_all) parts_.items.recount(item.index(), /*by_machine=*/false, hears_all);
+  const bool by_machine = are_exhausted && !(hears_all && item.votes.count().missing == 0);
   if (by_machine) MUSTER_PROBE("every owner has voted: votes of machines count");
-  parts_.items.recount(item.index(), by_machine);
+  parts_.items.recount(item.index(), by_machine, hears_all);
 }
 
 void Settling::recount_and_settle(Instant now, const Item& item, Effects& effects) {
   recount(item);
   if (running_) settle_if_agreed(now, item, redundancy_, effects);
-}
-
-void Settling::discard_other_drafts(Effects& effects) {
-  const auto is_other = [this](const std::string& name) { return !situation().is_reference(name); };
-  for (const Item& item : parts_.items) {
-    if (!item.generates() || !item.is_open() || item.votes.disputed()) continue;
-    const Vote* draft = item.votes.size() == 0 ? nullptr : drafts_of(item).front();
-    const bool is_of_other =
-        draft == nullptr
-            ? std::ranges::any_of(parts_.leases.holders(item.index()), is_other)
-            : !draft->is_reused && !parts_.items.rules().may_give(draft->numeric_class);
-    if (!is_of_other) continue;
-    MUSTER_PROBE("a text from before the first class is discarded");
-    parts_.leasing.recall_item(item, effects);
-    parts_.items.withdraw_votes(item.index());
-  }
 }
 
 void Settling::recount_all(Instant now, Effects& effects) {
@@ -409,20 +433,26 @@ void Settling::watch_owners(Instant now, Effects& effects) {
   }
 }
 
-// A vote on an item that is settled, whenever it came: it agrees with the value, or its machine was
-// outvoted. Where one vote was enough there is nobody to be outvoted by.
-void Settling::judge(Instant now, const Item& item, const Vote& vote, Effects& effects) {
-  if (item.votes_at_settling < 2 || parts_.standings.has_judged(item.index(), vote.machine)) return;
-  const bool answered_alone = situation().may_answer_alone(vote.machine);
-  const Judgement judgement = judgement_of(item, vote);
-  if (judgement.agrees) credit(item, vote);
-  if (judgement.is_charged) {
-    charge(now, item, vote, effects);
-  } else if (judgement.is_outvoted || judgement.is_contested) {
-    parts_.standings.on_contested(item.index(), vote.machine);
+// Each vote on a settled item is judged once, whenever it came. Where one vote was enough there is
+// nobody to be outvoted by. An open job's client may already have used that reply, so it stays.
+void Settling::judge_votes(Instant now, const Item& item, Effects& effects) {
+  if (is_contradicted_value(item) && !parts_.items.can_grow()) contradicted_.insert(item.index());
+  if (item.votes_at_settling < 2 || item.is_reused) return;
+  const Decision decision = item.decision();
+  for (const Vote* vote : decision.standing) {
+    if (parts_.standings.has_judged(item.index(), vote->machine)) continue;
+    const bool answered_alone = situation().may_answer_alone(vote->machine);
+    const Judgement judgement = decision.judge(*vote);
+    if (judgement.agrees) credit(item, *vote);
+    if (judgement.is_charged) {
+      charge(now, item, *vote, effects);
+    } else if (judgement.is_outvoted || judgement.is_contested) {
+      parts_.standings.on_contested(item.index(), vote->machine);
+    }
+    // Its votes elsewhere are worth something else now.
+    if (situation().may_answer_alone(vote->machine) != answered_alone)
+      parts_.items.recount_votes_of(vote->machine);
   }
-  // Its votes elsewhere are worth something else now.
-  if (situation().may_answer_alone(vote.machine) != answered_alone) refresh_votes_of(vote.machine);
 }
 
 void Settling::credit(const Item& item, const Vote& vote) {
@@ -445,12 +475,12 @@ void Settling::charge(Instant now, const Item& item, const Vote& vote, Effects& 
 void Settling::hear_standings(Instant now, const pb::Lend& lend, Effects& effects) {
   for (const pb::Loan& loan : lend.loans()) {
     if (parts_.standings.set_before(loan.machine(), loan.agreed()))
-      refresh_votes_of(loan.machine());
+      parts_.items.recount_votes_of(loan.machine());
   }
   const auto& listed = lend.trusted_machines();
   for (const std::string& machine :
        parts_.machines.trust.set_listed({listed.begin(), listed.end()}))
-    refresh_votes_of(machine);
+    parts_.items.recount_votes_of(machine);
   std::set<std::string> named(lend.quarantined().begin(), lend.quarantined().end());
   if (!running_) named.insert(lend.pardoned().begin(), lend.pardoned().end());
   for (const std::string& machine : parts_.standings.set_quarantined(std::move(named))) {
@@ -466,57 +496,38 @@ void Settling::hear_standings(Instant now, const pb::Lend& lend, Effects& effect
   }
 }
 
-void Settling::refresh_votes_of(const std::string& machine) {
-  if (lone_voters_ == LoneVoters::kNone) return;
-  parts_.items.refresh_votes_of(machine);
-}
-
 // ---- Where nobody can vote.
 
-std::optional<std::string> Settling::settle_whatever_agrees(Instant now, Effects& effects) {
+void Settling::settle_whatever_agrees(Instant now, Effects& effects) {
   // What trusted machines said alone waits: should one be charged here, others can vote on it.
   std::vector<uint32_t> open;
   for (const Item& item : parts_.items) {
     if (item.is_open() && !item.provisional) open.push_back(item.index());
   }
-  return settle_whatever_agrees(now, open, effects);
+  for (const uint32_t index : open) settle_whatever_agrees(now, parts_.items[index], effects);
 }
 
-std::optional<std::string> Settling::settle_whatever_agrees(Instant now,
-                                                            const std::vector<uint32_t>& open,
-                                                            Effects& effects) {
-  for (const uint32_t i : open) {
-    const Item& item = parts_.items[i];
-    parts_.items.accept_late(i);
+void Settling::settle_whatever_agrees(Instant now, const Item& item, Effects& effects) {
+  if (item.votes.size() == 0 && !item.is_contested()) return;
+  parts_.items.end_wait(item.index());
+  settle_if_agreed(now, item, redundancy_, effects);
+  if (item.is_open() && item.is_contested()) {
+    // No owner has a vote to add, so those of machines decide.
+    parts_.items.recount(item.index(), /*by_machine=*/true);
     settle_if_agreed(now, item, redundancy_, effects);
-    if (item.is_settled()) continue;
-    if (item.votes.disputed()) count_by_machine(now, item, effects);
-    if (item.is_settled()) continue;
-    // The reference class is outvoted: what most say gives the values from here on.
-    const VotingRules& rules = parts_.items.rules_of(item);
-    if (item.votes.outvotes_candidates() && rules.classes.size() < Items::kMostClasses) {
-      MUSTER_PROBE("a reference class is outvoted");
-      return item.votes.leading_class(rules);
-    }
-    if (item.votes.disputed()) parts_.items.accept_near_ties(i);
-    settle_if_agreed(now, item, redundancy_, effects);
-    if (item.is_settled()) continue;
-    if (ask_voters_again(item, effects)) continue;
-    if (item.has_open_dispute()) give_up_dispute(item, effects);
-    settle_if_agreed(now, item, 1, effects);
   }
-  return {};
+  if (!item.votes.disputed()) settle_if_agreed(now, item, 1, effects);
+  if (item.is_open() && item.is_contested() && !ask_voters_again(item, effects))
+    give_up_dispute(item, effects);
 }
 
-// An honest text is refuted now and then. No lease is open here, so none has to be released.
+// An honest text is refuted now and then.
 bool Settling::ask_voters_again(const Item& item, Effects& effects) {
   const std::vector<std::string> machines = voters_to_ask_again(item);
   if (machines.empty()) return false;
   MUSTER_PROBE("the voters of a disputed text are asked again");
-  parts_.items.note_deadlock(item.index());
-  parts_.items.repair(item.index(), machines);
-  recount(item);
   for (const std::string& machine : machines) {
+    parts_.items.ask_again(item.index(), machine);
     effects.warn(parts_.items.frozen().name_of(item) + ": no further machine can vote, so " +
                      short_id(machine) + " checks the other text",
                  {.job = key_.job(), .machine = machine});
@@ -531,18 +542,12 @@ bool Settling::settle_like_previous_segments(Instant now, Effects& effects) {
     const size_t enough = item.previous->votes_at_settling;
     if (enough >= redundancy_ || item.votes.size() < enough) continue;
     if (item.is_ahead || item.previous->trusted_alone) continue;
-    if (item.votes.disputed() || item.awaits_recheck()) continue;
-    parts_.items.accept_late(i);
+    if (item.is_contested() || item.votes.awaits_recheck()) continue;
+    parts_.items.end_wait(i);
     settle_if_agreed(now, item, enough, effects);
     has_settled |= item.is_settled();
   }
   return has_settled;
-}
-
-// No owner has a vote to add: then those of machines decide.
-void Settling::count_by_machine(Instant now, const Item& item, Effects& effects) {
-  parts_.items.recount(item.index(), true);
-  settle_if_agreed(now, item, redundancy_, effects);
 }
 
 void Settling::give_up(const Item& item, const std::string& why, Effects& effects,
@@ -555,19 +560,16 @@ void Settling::give_up(const Item& item, const std::string& why, Effects& effect
 
 // Any of the voters may be wrong, so what they have answered alone needs a check.
 void Settling::give_up_dispute(const Item& item, Effects& effects) {
-  std::set<std::string> machines = item.repaired;
-  for (const Vote& vote : item.votes.all()) machines.insert(vote.machine);
-  std::string why =
-      "the answers of " + short_ids(machines) + " do not agree, and no further machine can vote";
-  if (std::ranges::any_of(item.votes.all(), &Vote::is_reused))
-    why += "; one is from an earlier run, which --force ignores";
+  const std::set<std::string> machines = parties_to(item);
+  const std::string why = describe_dispute(machines) + ", and no further machine can vote; " +
+                          std::string(kRemedyOfDispute);
   effects.warn("giving up on " + parts_.items.frozen().name_of(item) + ": " + why,
                {.job = key_.job()});
   give_up(item, why, effects);
   for (const std::string& machine : machines) {
     if (!parts_.standings.is_trusted(machine) && !situation().may_answer_alone(machine)) continue;
     parts_.standings.on_contested(item.index(), machine);
-    refresh_votes_of(machine);
+    parts_.items.recount_votes_of(machine);
   }
 }
 

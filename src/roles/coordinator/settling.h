@@ -13,10 +13,9 @@
 
 namespace muster::roles::coordinator {
 
-// What the votes on an item come to. It settles with `redundancy` votes that agree, of distinct
-// machines (of distinct owners, while one that has not voted could), one of them of a reference
-// class, whose answer is the value; a late one settles nothing while others can vote. Then the
-// value is written, and every vote on the item is judged by it, whenever it comes.
+// Adds each answer to its item's ballot, and acts on what decide() makes of that: it writes the
+// value, and credits or charges every voter, whenever its vote comes. An item that has settled on
+// one vote opens again if another machine contradicts that.
 //
 // Until the run's records are read nothing settles. Then what a coordinator of a lower epoch
 // settled is adopted as it is: the value and the votes stay, the record is this epoch's. Where the
@@ -42,11 +41,7 @@ class Settling {
     bool is_upload = false;
   };
   Settling(const pb::JobKey& key, size_t redundancy, LoneVoters lone_voters, const Parts& parts)
-      : key_(key),
-        redundancy_(redundancy),
-        lone_voters_(lone_voters),
-        parts_(parts),
-        first_votes_(redundancy) {}
+      : key_(key), redundancy_(redundancy), lone_voters_(lone_voters), parts_(parts) {}
 
   // ---- What was read, and what comes in.
 
@@ -55,11 +50,12 @@ class Settling {
                                  Effects& effects);
   // What another coordinator of this run settled before; of an item the highest epoch counts.
   void take_settled(const OpenedRecord& opened);
-  // The class of such a value that may give none, as far as the rules know; null: there is none.
-  [[nodiscard]] const std::string* unknown_class() const;
   // The stored answers, of which those that lack votes become first votes. Call it before the
   // take_items() of their items.
-  void take_reusable(const ReusableAnswers& answers) { first_votes_.add(answers); }
+  // After a takeover, a record may contradict the run's own answer, so its vote is needed too.
+  void take_reusable(const ReusableAnswers& answers, bool is_taken_over = false) {
+    first_votes_.add(answers, redundancy_ == 1 && !is_taken_over);
+  }
   // Gives the items from `first` on, which are new, their stored votes and what was already read.
   void take_items(Instant now, uint32_t first, Effects& effects);
   // Whether begin() will settle the whole item from an earlier coordinator's record.
@@ -70,6 +66,8 @@ class Settling {
   void begin(Instant now, Effects& effects);
   // Opens the segments that follow settled or answered ones, with what was already read about them.
   void continue_texts(Instant now, Effects& effects);
+  // Reopens the items whose only vote was contradicted, once their records are stored.
+  void reopen_contradicted(Instant now, Effects& effects);
   // Nothing is settled any more.
   void end() { running_ = false; }
 
@@ -83,28 +81,21 @@ class Settling {
   // Whoever could still vote on an item may be gone.
   void look_again_at_disputes();
   void recount(const Item& item);
-  // The first reference class is committed. Only its machines may write drafts, so the texts that
-  // others have begun are generated again, unless that would hide a dispute.
-  void discard_other_drafts(Effects& effects);
   // The rules have changed.
   void recount_all(Instant now, Effects& effects);
 
   // ---- At the end.
 
-  // Everything else is settled, and every check has come out well: what trusted machines said alone
-  // stands.
+  // Everything else is settled, and every check that the job waits for has come out well: what
+  // trusted machines said alone stands.
   void settle_provisional(Instant now, Effects& effects);
-  // The run ends early. The same, unless a dispute is open.
+  // The run ends early. The same for the answers that wait for no check.
   void keep_provisional(Instant now, Effects& effects);
   // Nobody can vote any more: settles what has agreeing votes on those it has, and fails the items
-  // that stay disputed. The voters of a disputed text first check each other's texts. It stops at
-  // an item on which the reference classes are outvoted, and returns the class that should join
-  // them.
-  [[nodiscard]] std::optional<std::string> settle_whatever_agrees(Instant now, Effects& effects);
-  // The same for only these open items.
-  [[nodiscard]] std::optional<std::string> settle_whatever_agrees(Instant now,
-                                                                  const std::vector<uint32_t>& open,
-                                                                  Effects& effects);
+  // that stay disputed. The voters of a disputed text first check each other's texts.
+  void settle_whatever_agrees(Instant now, Effects& effects);
+  // The same for only this open item.
+  void settle_whatever_agrees(Instant now, const Item& item, Effects& effects);
   // The open item gets no value. Later answers to it are ignored.
   void give_up(const Item& item, const std::string& why, Effects& effects,
                bool is_impossible = false);
@@ -126,22 +117,21 @@ class Settling {
   };
   bool add_vote(Instant now, const OpenedRecord& opened, const std::string& owner, bool is_late,
                 Effects& effects);
-  void withdraw_repaired(Instant now, const Item& item, const std::vector<std::string>& machines,
-                         Effects& effects);
+  void note_repairs(Instant now, const Item& item, const Vote& repair, Effects& effects);
   bool ask_voters_again(const Item& item, Effects& effects);
   void add_stored_votes(const Item& item);
   void open_item(Instant now, const Item& item, Effects& effects);
   void adopt_if_settled(Instant now, const Item& item, Effects& effects);
-  void adopt(Instant now, const Adopted& adopted, Effects& effects);
-  void settle(const pb::Settled& settled, Responses responses, size_t votes);
-  void settle_if_agreed(Instant now, const Item& item, size_t enough, Effects& effects);
-  [[nodiscard]] bool is_held(const ItemVotes::Candidate& agreeing, size_t votes) const;
+  void settle(Instant now, const pb::Settled& settled, Vote value, size_t votes, Effects& effects);
+  [[nodiscard]] Decision decision_on(const Item& item, size_t votes) const;
+  void settle_if_agreed(Instant now, const Item& item, size_t votes, Effects& effects);
+  void settle_as(Instant now, const Item& item, const Decision& decision, Effects& effects);
+  void settle_lone_answers(Instant now, bool with_checks, Effects& effects);
+  [[nodiscard]] bool is_held(const Item& item, const Decision& decision) const;
   void recount_and_settle(Instant now, const Item& item, Effects& effects);
-  void count_by_machine(Instant now, const Item& item, Effects& effects);
-  void judge(Instant now, const Item& item, const Vote& vote, Effects& effects);
+  void judge_votes(Instant now, const Item& item, Effects& effects);
   void credit(const Item& item, const Vote& vote);
   void charge(Instant now, const Item& item, const Vote& vote, Effects& effects);
-  void refresh_votes_of(const std::string& machine);
   void give_up_dispute(const Item& item, Effects& effects);
   [[nodiscard]] Situation situation() const;
 
@@ -150,6 +140,9 @@ class Settling {
   LoneVoters lone_voters_;
   Parts parts_;
   bool running_ = false;
+  Instant begun_{};
+  std::optional<Instant> only_checks_since_;  // Nothing else has been left.
+  ItemIndices contradicted_;                  // Settled on one vote, and not reopened yet.
   FirstVotes first_votes_;
   ItemIndices disputes_to_recount_;  // Their last possible voter may have left.
   // By Settled.item and Settled.request_digest, until begin() or until the item opens.

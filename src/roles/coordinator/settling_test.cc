@@ -1,5 +1,6 @@
 #include "roles/coordinator/settling.h"
 
+#include "roles/coordinator/scheduling/waiting.h"
 #include "roles/coordinator/state/situation_stage.h"
 #include "wire/records/no_keys.h"
 #include "wire/records/record_batch.h"
@@ -46,15 +47,15 @@ class SettlingTest : public SituationStage {
     if (leases.find(id) != nullptr) leasing.close(id);
   }
   // What another coordinator settled under `epoch`.
-  void settled_before(uint64_t epoch, uint32_t index, double loglikelihood,
-                      const std::string& its_class = "A", int responses = 1) {
+  void settled_before(uint64_t epoch, uint32_t index, double loglikelihood, int responses = 1,
+                      int votes = 2) {
     OpenedRecord opened;
     opened.record.set_epoch(epoch);
     pb::Settled& settled = *opened.record.mutable_settled();
     settled.set_item(index);
-    settled.set_numeric_class(its_class);
+    settled.set_numeric_class("A");
     for (int i = 0; i < responses; ++i) settled.add_responses()->set_loglikelihood(loglikelihood);
-    for (const char* vote : {"v1", "v2"}) settled.add_votes(vote);
+    for (int i = 0; i < votes; ++i) settled.add_votes("v" + std::to_string(i));
     settling.take_settled(opened);
   }
   // The values of what is put to the store now, by item.
@@ -160,7 +161,7 @@ TEST_F(SettlingTest, WhatWasSettledBeforeIsAdoptedAsItIs) {
   settled_before(2, 0, -8);
   settled_before(1, 0, -7);
   settled_before(key.epoch(), 1, -9);
-  settled_before(1, 1, -9, "A", 2);
+  settled_before(1, 1, -9, 2);
   settled_before(1, 2, -9);
   settling.begin(now, effects);
   EXPECT_EQ(puts(), (Values{{0, -8}})) << "the highest epoch before this one's, whatever votes say";
@@ -170,15 +171,15 @@ TEST_F(SettlingTest, WhatWasSettledBeforeIsAdoptedAsItIs) {
   EXPECT_TRUE(standings.has_judged(0, "a1"));
 }
 
-TEST_F(SettlingTest, TheClassOfWhatIsAdoptedMustBeKnown) {
-  EXPECT_EQ(settling.unknown_class(), nullptr);
-  settled_before(1, 0, -7);
-  EXPECT_EQ(settling.unknown_class(), nullptr);
-  settled_before(1, 1, -7, "B");
-  ASSERT_NE(settling.unknown_class(), nullptr);
-  EXPECT_EQ(*settling.unknown_class(), "B");
-  items.set_classes({"A", "B"});
-  EXPECT_EQ(settling.unknown_class(), nullptr);
+TEST_F(SettlingTest, AValueWithOneVoteIsNotAdoptedIfARecordContradictsIt) {
+  ready({"a1", "b1"});
+  EXPECT_TRUE(answers("b1", 0, -9));
+  settled_before(1, 0, -3, 1, 1);
+  settled_before(1, 1, -3, 1, 1);
+  settling.begin(now, effects);
+  EXPECT_EQ(puts(), (Values{{1, -3}}));
+  settling.settle_whatever_agrees(now, effects);
+  EXPECT_TRUE(items[0].has_failed) << "nor does the other answer win, though it is the only vote";
 }
 
 TEST_F(SettlingTest, WhoIsQuarantinedHasNoVote) {
@@ -195,18 +196,31 @@ TEST_F(SettlingTest, WhoIsQuarantinedHasNoVote) {
 }
 
 TEST_F(SettlingTest, VotesAreCountedAnewWhenTheRulesChange) {
-  ready({"a1", "b1"}, "B");
+  ready({"a1", "a2", "b1"});
   settling.begin(now, effects);
-  pb::Answer answer = answer_of(items[0], -3);
-  answer.set_numeric_class("B");
-  for (const char* machine : {"a1", "b1"}) {
-    hold(machine, {0});
-    EXPECT_TRUE(take(machine, answer));
-  }
-  EXPECT_FALSE(items[0].is_settled()) << "no class that gives the values";
-  items.set_classes({"A", "B"});
+  for (const char* machine : {"a1", "a2"}) answers_in_time(machine, 0);
+  EXPECT_FALSE(items[0].is_settled()) << "b has a vote to add";
+  items.set_distinct_owners(false);
   settling.recount_all(now, effects);
   EXPECT_TRUE(items[0].is_settled());
+}
+
+TEST_F(SettlingTest, AnItemWithOneVoteOpensAgainWhenAnotherContradictsIt) {
+  ready({"a1"});
+  settling.begin(now, effects);
+  answers_in_time("a1", 0);
+  settling.settle_whatever_agrees(now, effects);
+  EXPECT_EQ(puts(), (Values{{0, -3}}));
+  items.acknowledge(0);
+  ready({"b1", "c1"});
+  EXPECT_TRUE(answers("b1", 0, -9));
+  settling.reopen_contradicted(now, effects);
+  EXPECT_TRUE(items[0].is_open());
+  EXPECT_EQ(items.progress().acknowledged(), 0u);
+  answers_in_time("c1", 0, -9);
+  settling.settle_whatever_agrees(now, effects);
+  EXPECT_EQ(items[0].votes_at_settling, 2u);
+  EXPECT_EQ(items[0].value.responses.front().loglikelihood(), -9);
 }
 
 // ---- Where nobody can vote.
@@ -215,10 +229,9 @@ TEST_F(SettlingTest, WhatHasAgreeingVotesSettlesOnThoseItHas) {
   ready({"a1"});
   settling.begin(now, effects);
   answers_in_time("a1", 0);
-  const auto leading_class = settling.settle_whatever_agrees(now, effects);
+  settling.settle_whatever_agrees(now, effects);
   EXPECT_TRUE(items[0].is_settled());
   EXPECT_FALSE(items[1].is_settled()) << "it has no answer";
-  EXPECT_FALSE(leading_class);
   EXPECT_EQ(items.progress().failed(), 0u);
   EXPECT_FALSE(standings.has_judged(0, "a1")) << "by one vote nobody is judged";
 }
@@ -228,7 +241,7 @@ TEST_F(SettlingTest, LateAnswersCountWhereNobodyElseCanVote) {
   settling.begin(now, effects);
   answers_in_time("a1", 0);
   EXPECT_TRUE(answers("b1", 0));
-  EXPECT_FALSE(settling.settle_whatever_agrees(now, effects));
+  settling.settle_whatever_agrees(now, effects);
   EXPECT_EQ(items.progress().failed(), 0u);
   EXPECT_TRUE(items[0].is_settled());
   EXPECT_TRUE(standings.has_judged(0, "b1")) << "it is a vote, and not one alone";
@@ -239,11 +252,11 @@ TEST_F(SettlingTest, ADisputeThatNobodyCanEndIsNamed) {
   settling.begin(now, effects);
   answers_in_time("a1", 0);
   answers_in_time("b1", 0, -9);
-  const auto leading_class = settling.settle_whatever_agrees(now, effects);
-  EXPECT_FALSE(leading_class);
+  settling.settle_whatever_agrees(now, effects);
   ASSERT_TRUE(items[0].has_failed);
   EXPECT_EQ(items[0].last_failure,
-            "the answers of a1, b1 do not agree, and no further machine can vote");
+            "the answers of a1, b1 do not agree, and no further machine can vote; " +
+                std::string(kRemedyOfDispute));
   EXPECT_FALSE(items[0].is_settled());
 }
 
@@ -254,7 +267,7 @@ TEST_F(SettlingTest, VotesOfMachinesDecideWhereNoOwnerHasOneToAdd) {
   answers_in_time("a2", 0);
   answers_in_time("b1", 0, -9);
   EXPECT_FALSE(items[0].is_settled()) << "d has a vote to add";
-  EXPECT_FALSE(settling.settle_whatever_agrees(now, effects));
+  settling.settle_whatever_agrees(now, effects);
   EXPECT_EQ(items.progress().failed(), 0u);
   ASSERT_TRUE(items[0].is_settled());
   EXPECT_EQ(puts(), (Values{{0, -3}}));
@@ -272,9 +285,10 @@ TEST_F(SettlingTest, TwoOwnersOneOfThemLateAreMoreThanTwoMachinesOfOne) {
   EXPECT_EQ(puts(), (Values{{0, -3}}));
 }
 
-TEST_F(SettlingTest, AReferenceClassThatIsOutvotedGivesWayToTheOneThatLeads) {
-  ready({"a1"});
+TEST_F(SettlingTest, TheFirstClassIsOutvotedLikeAnyOther) {
+  ready({"a1", "d1", "e1"});
   ready({"b1", "c1"}, "B");
+  ASSERT_EQ(machines.first_class(), "A");
   settling.begin(now, effects);
   answers_in_time("a1", 0);
   pb::Answer other = answer_of(items[0], -9);
@@ -283,10 +297,7 @@ TEST_F(SettlingTest, AReferenceClassThatIsOutvotedGivesWayToTheOneThatLeads) {
     hold(machine, {0});
     EXPECT_TRUE(take(machine, other));
   }
-  EXPECT_FALSE(items[0].is_settled());
-  const auto leading_class = settling.settle_whatever_agrees(now, effects);
-  EXPECT_EQ(leading_class, "B");
-  EXPECT_EQ(items.progress().failed(), 0u);
+  EXPECT_EQ(puts(), (Values{{0, -9}}));
 }
 
 class ThreeMustAgreeTest : public SettlingTest {
@@ -309,7 +320,7 @@ TEST_F(ThreeMustAgreeTest, MachinesOfOneOwnerDoNotOutvoteTwoOthers) {
   EXPECT_EQ(puts(), (Values{{0, -3}}));
   answers_in_time("a3", 1, -9);
   EXPECT_FALSE(items[1].is_settled()) << "three machines of one owner";
-  EXPECT_FALSE(settling.settle_whatever_agrees(now, effects));
+  settling.settle_whatever_agrees(now, effects);
   EXPECT_TRUE(items[1].has_failed);
   EXPECT_FALSE(items[1].is_settled());
 }
@@ -382,7 +393,8 @@ TEST_F(AdaptiveSettlingTest, WhoIsOutvotedByLateVotesIsBelievedInNothingElse) {
   EXPECT_TRUE(answers("a2", 1, -9)) << "its lease is over";
   answers_in_time("a3", 1, -9);
   EXPECT_FALSE(items[1].is_settled()) << "and nobody else can vote";
-  EXPECT_FALSE(settling.settle_whatever_agrees(now, effects));
+  EXPECT_FALSE(items[0].provisional);
+  settling.settle_whatever_agrees(now, items[1], effects);
   EXPECT_EQ(items.progress().failed(), 0u);
   EXPECT_TRUE(items[1].is_settled());
   EXPECT_FALSE(items[0].is_settled());

@@ -64,8 +64,7 @@ class SupervisingTest : public SituationStage {
                     setting.redundancy,
                     setting.lone_voters,
                     {items, leases, machines, owners, standings, journal, leasing}};
-  ReferenceClasses classes{key};
-  Failing failing{setting.redundancy, seconds(30), situation(), settling, classes};
+  Failing failing{setting.redundancy, seconds(30), situation(), settling};
   ItemFailures item_failures{key, seconds(30), situation(), items, settling};
   Grants grants{keys};
   Report report;

@@ -16,8 +16,7 @@ class WorkerRequestsTest : public SituationStage {
   Leasing leasing{key, keys, items, leases, machines, rng};
   Settling settling{
       key, 2, LoneVoters::kNone, {items, leases, machines, owners, standings, journal, leasing}};
-  ReferenceClasses classes{key};
-  QuorumWaits waits{2, seconds(10), situation(), settling, classes};
+  QuorumWaits waits{2, seconds(10), situation(), settling};
   WorkerRequests requests{key, situation(), waits};
 };
 

@@ -315,7 +315,9 @@ void Calls::accept_as(Instant now, const pb::Envelope& call, const std::string& 
     if (!submit.check_only()) parts_.jobs.wake(id);
     return attach(call, job->row, effects);
   }
-  if (latest != nullptr && (began(*latest, submit) || stands_for(pool_, *latest, submit.request())))
+  if (latest != nullptr &&
+      (began(*latest, submit) ||
+       (!found->has_later_dispute && stands_for(pool_, *latest, submit.request()))))
     return attach(call, *latest, effects);
   const pb::ModelPin pin = pin_for_tasks(submit.request());
   // After a restart of the server the machines may not all be back yet.

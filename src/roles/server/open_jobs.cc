@@ -24,7 +24,6 @@ Error not_running() {
 // Null for a message that is not dropped while a row is written.
 const pb::JobKey* key_of_commit(const pb::Envelope& message) {
   if (message.has_commit_frozen()) return &message.commit_frozen().key();
-  if (message.has_commit_class()) return &message.commit_class().key();
   if (message.has_commit_items()) return &message.commit_items().key();
   if (message.has_overtaken()) return &message.overtaken().key();
   return message.has_finish() ? &message.finish().key() : nullptr;

@@ -184,23 +184,6 @@ void Runs::on_commit_frozen(Instant now, const std::string& from, const pb::Comm
   parts_.jobs.write({std::move(row), {std::move(answer)}, {}, {}}, effects);
 }
 
-void Runs::on_commit_class(const std::string& from, const pb::CommitClass& commit,
-                           Effects& effects) {
-  const JobTable::Job* job = parts_.jobs.current(commit.key(), from);
-  if (job == nullptr || job->is_writing) return;
-  pb::JobRow row = job->row;
-  const auto& known = row.numeric_classes();
-  const bool is_new =
-      std::find(known.begin(), known.end(), commit.numeric_class()) == known.end() &&
-      static_cast<size_t>(known.size()) < kMostClasses;
-  if (is_new) row.add_numeric_classes(commit.numeric_class());
-  pb::Envelope answer = envelope_to(address(pb::ROLE_COORDINATOR, from));
-  *answer.mutable_class_committed()->mutable_key() = commit.key();
-  *answer.mutable_class_committed()->mutable_numeric_classes() = row.numeric_classes();
-  if (is_new) return parts_.jobs.write({std::move(row), {std::move(answer)}, {}, {}}, effects);
-  effects.send.push_back({std::move(answer)});
-}
-
 void Runs::on_commit_items(Instant now, const std::string& from, const pb::CommitItems& commit,
                            Effects& effects) {
   const JobTable::Job* job = parts_.jobs.current(commit.key(), from);

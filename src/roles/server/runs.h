@@ -69,7 +69,6 @@ class Runs {
 
   void on_commit_frozen(Instant now, const std::string& from, const pb::CommitFrozen& commit,
                         Effects& effects);
-  void on_commit_class(const std::string& from, const pb::CommitClass& commit, Effects& effects);
   void on_commit_items(Instant now, const std::string& from, const pb::CommitItems& commit,
                        Effects& effects);
   void on_commit_votes(Instant now, const std::string& from, const pb::CommitVotes& commit,

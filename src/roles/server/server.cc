@@ -220,8 +220,6 @@ void Server::on_node_message(Instant now, const pb::Envelope& envelope, Effects&
       return runs_.on_overtaken(now, from, envelope.overtaken(), effects);
     case pb::Envelope::kCommitFrozen:
       return runs_.on_commit_frozen(now, from, envelope.commit_frozen(), effects);
-    case pb::Envelope::kCommitClass:
-      return runs_.on_commit_class(from, envelope.commit_class(), effects);
     case pb::Envelope::kCommitItems:
       return runs_.on_commit_items(now, from, envelope.commit_items(), effects);
     case pb::Envelope::kCommitVotes:

@@ -47,6 +47,7 @@ std::vector<std::unique_ptr<Checker>> all_checkers(World& world, Ledger& ledger,
   add_checkers_of_links(all);
   add_checkers_of_leases(all);
   add_checkers_of_items(all);
+  add_checkers_of_classes(all);
   add_checkers_of_disputes(all);
   add_checkers_of_failures(all);
   add_checkers_of_open_jobs(all);

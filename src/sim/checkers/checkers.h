@@ -80,6 +80,7 @@ void add_checkers_of_stores(AllCheckers& all);
 void add_checkers_of_links(AllCheckers& all);
 void add_checkers_of_leases(AllCheckers& all);
 void add_checkers_of_items(AllCheckers& all);
+void add_checkers_of_classes(AllCheckers& all);
 void add_checkers_of_disputes(AllCheckers& all);
 void add_checkers_of_failures(AllCheckers& all);
 void add_checkers_of_open_jobs(AllCheckers& all);

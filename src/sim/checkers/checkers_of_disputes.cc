@@ -9,7 +9,6 @@
 
 #include "base/digest.h"
 #include "base/probe.h"
-#include "roles/coordinator/state/drafts.h"
 #include "roles/coordinator/voting/votes.h"
 #include "roles/database.h"
 #include "sim/checkers/checkers.h"
@@ -24,30 +23,10 @@ namespace {
 
 using roles::coordinator::Vote;
 
-Vote as_vote(const KnownRecord& known) {
-  const pb::Answer& answer = known.record.answer();
-  Vote vote{.machine = known.author,
-            .owner = known.owner,
-            .digest = known.digest,
-            .numeric_class = answer.numeric_class(),
-            .responses = {answer.responses().begin(), answer.responses().end()},
-            .model_digest = answer.model_digest(),
-            .tolerance = answer.tolerance()};
-  if (answer.responses(0).token_ids().empty()) return vote;
-  vote.text = roles::coordinator::tokens_hash(answer.responses(0));
-  pb::Record terms;
-  terms.ParseFromString(answer.grant().body());
-  for (const pb::GrantedDrafts& granted : terms.grant().drafts()) {
-    if (granted.item() == answer.item())
-      vote.drafts.assign(granted.hashes().begin(), granted.hashes().end());
-  }
-  return vote;
-}
-
 // A run that is done has dealt with each disagreement that its last coordinator could know of: in
 // the records that it has read, and in the votes that the database had when it took over. Further
-// votes have decided the item, and the result lists the vote that lost. Otherwise the task has a
-// note. It also has one if the machines of one owner alone have outvoted another owner.
+// votes have decided the item, and the result lists the vote that lost. The task has a note if the
+// machines of one owner alone have outvoted another owner.
 class DisagreementsHaveConsequences final : public Checker {
  public:
   using Checker::Checker;
@@ -61,7 +40,6 @@ class DisagreementsHaveConsequences final : public Checker {
       distrusted_.insert(machines.begin(), machines.end());
     }
     if (envelope.from().role() != pb::ROLE_COORDINATOR) return;
-    if (envelope.has_withdraw()) note_withdrawal(envelope.withdraw());
     for (const pb::SignedRecord& record : envelope.put().records()) note_verdicts(record);
   }
 
@@ -91,26 +69,6 @@ class DisagreementsHaveConsequences final : public Checker {
     std::set<std::string> signatures;                        // Of the verdicts' records.
     size_t read = 0;
   };
-
-  using LeaseKey = std::pair<EpochKey, uint64_t>;
-
-  void note_withdrawal(const pb::Withdraw& withdraw) {
-    EpochKey key = epoch_key(withdraw.key());
-    std::get<2>(key) = withdraw.lease().epoch();
-    withdrawn_.emplace(LeaseKey{key, withdraw.lease().number()}, withdraw);
-  }
-
-  // An answer to a withdrawn text is no vote, unless it contradicts one that the item has then.
-  [[nodiscard]] bool is_withdrawn_text(const pb::Record& record) const {
-    if (record.answer().responses(0).token_ids().empty()) return false;
-    pb::Record terms;
-    terms.ParseFromString(record.answer().grant().body());
-    const auto [first, last] = withdrawn_.equal_range({epoch_key(record), terms.grant().lease()});
-    return std::any_of(first, last, [&](const auto& entry) {
-      const auto& items = entry.second.items();
-      return items.empty() || std::ranges::count(items, record.answer().item()) > 0;
-    });
-  }
 
   void note_stored(const pb::JobRow& row) {
     const auto [epoch, is_new] = epochs_.try_emplace(epoch_key(row));
@@ -149,21 +107,15 @@ class DisagreementsHaveConsequences final : public Checker {
     return !agree(later, earlier, tolerance);
   }
 
-  // The votes that take part in a disagreement. An intruder's answer may be malformed, and a text
-  // that another class has begun before the first one was committed is discarded.
-  [[nodiscard]] std::vector<Vote> disputed_votes(const pb::JobRow& row,
-                                                 const std::set<const KnownRecord*>& known) const {
+  // The votes that take part in a disagreement. An intruder's answer may be malformed.
+  [[nodiscard]] std::vector<Vote> disputed_votes(const std::set<const KnownRecord*>& known) const {
     std::vector<Vote> votes, disputed;
     for (const KnownRecord* answer : known) {
       const Node* author = world_.find(answer->author);
       if (author == nullptr || author->insider || distrusted_.contains(answer->author)) continue;
-      if (is_withdrawn_text(answer->record)) continue;
       if (answer->record.answer().request_digest() == request_digest(known))
         votes.push_back(as_vote(*answer));
     }
-    std::erase_if(votes, [&](const Vote& vote) {
-      return vote.text != 0 && vote.drafts.empty() && vote.numeric_class != row.numeric_classes(0);
-    });
     for (const Vote& vote : votes) {
       const auto differs = [&](const Vote& other) {
         return contradicts(vote, other) || contradicts(other, vote);
@@ -185,17 +137,17 @@ class DisagreementsHaveConsequences final : public Checker {
 
   [[nodiscard]] std::string fault_of(const pb::JobRow& row, const Epoch& epoch, uint32_t index,
                                      const pb::ItemResult& result) const {
-    const std::vector<Vote> disputed = disputed_votes(row, epoch.known.at(index));
+    const std::vector<Vote> disputed = disputed_votes(epoch.known.at(index));
     if (disputed.empty()) return "";
     MUSTER_PROBE("a finished job has had a disagreement");
     const auto items = static_cast<uint32_t>(row.total_items());
     const auto task = static_cast<int>(index % items * row.result().tasks_size() / items);
     const std::string note = wire::whole_note(row.result().tasks(task));
     const auto verdict = epoch.verdicts.find(index);
-    if (verdict != epoch.verdicts.end() && verdict->second < 2)
-      return note.find("contradicted the only vote") != std::string::npos
-                 ? ""
-                 : " stands on one of two votes that differ";
+    const auto votes = verdict != epoch.verdicts.end()
+                           ? verdict->second
+                           : std::ranges::count_if(result.votes(), &pb::ItemVote::agrees);
+    if (votes < 2) return " stands on one of two votes that differ";
     if (disputed.front().text != 0 || verdict == epoch.verdicts.end()) return "";
     for (const Vote& vote : disputed) {
       if (std::ranges::count(result.votes(), vote.machine, &pb::ItemVote::machine) == 0)
@@ -218,7 +170,6 @@ class DisagreementsHaveConsequences final : public Checker {
       std::ranges::any_of(plan_.nodes, [](const NodePlan& node) { return !node.lie.empty(); });
   ReadAnswers answers_{ledger_, [this](const pb::Record& record) { return is_remembered(record); }};
   std::map<EpochKey, Epoch> epochs_;
-  std::multimap<LeaseKey, pb::Withdraw> withdrawn_;
   std::set<std::string> distrusted_;
 };
 

@@ -5,7 +5,8 @@
 #include <iterator>
 
 #include "eval/tasks/evaluate.h"
-#include "roles/coordinator/voting/votes.h"
+#include "roles/coordinator/voting/item_votes.h"
+#include "sim/checkers/read_answers.h"
 #include "sim/world/stand_in_long_text.h"
 #include "sim/world/stand_in_tasks.h"
 #include "sim/world/stand_in_text.h"
@@ -115,8 +116,9 @@ class ReusedItems {
 };
 
 // A settled item never changes, neither value nor votes, while one store that acknowledged it
-// survives. Nobody is held to it once a database was lost: a run may have begun twice then, under
-// the same epochs, and the stores hold what came of both.
+// survives, unless it rests on one vote that another contradicts. Nobody is held to it once a
+// database was lost: a run may have begun twice then, under the same epochs, and the stores hold
+// what came of both.
 class SettledNeverChanges final : public Checker {
  public:
   using Checker::Checker;
@@ -126,27 +128,52 @@ class SettledNeverChanges final : public Checker {
     const ItemKey key = item_key(known.record, known.record.settled().item());
     const std::string verdict = known.record.settled().SerializeAsString();
     auto [entry, is_new] = settled_.try_emplace({key, known.record.settled().request_digest()},
-                                                First{verdict, known.digest});
+                                                First{verdict, &known});
     if (!is_new && entry->second.verdict != verdict) {
-      wrong(name_of(key) + " was settled otherwise before");
+      const pb::Record& before = entry->second.known->record;
+      // The record of the contradicted value may be acknowledged again.
+      const bool is_older = known.record.epoch() <= before.epoch() &&
+                            known.record.settled().votes_size() < before.settled().votes_size();
+      if (!is_contradicted(is_older ? known.record : before))
+        wrong(name_of(key) + " was settled otherwise before");
+      if (is_older) return;
     }
-    entry->second.digest = known.digest;
+    entry->second = {verdict, &known};
   }
   // What no store of the view holds any more is lost with those who had it, even should one of them
   // come back later.
   void on_committed(const Node&, const roles::Change& change) override {
     const auto* save = std::get_if<roles::SaveView>(&change);
     if (save == nullptr) return;
-    std::erase_if(settled_,
-                  [&](const auto& entry) { return !is_held(save->view, entry.second.digest); });
+    std::erase_if(settled_, [&](const auto& entry) {
+      return !is_held(save->view, entry.second.known->digest);
+    });
   }
   void on_database_lost() override { database_lost_ = true; }
 
  private:
   struct First {
     std::string verdict;
-    Digest digest;  // Of the record that was acknowledged last.
+    const KnownRecord* known;  // The record that was acknowledged last.
   };
+  // The machines of one owner may count as one vote.
+  bool is_contradicted(const pb::Record& record) {
+    const KnownRecord* first = ledger_.find_vote(record, record.settled().votes(0));
+    for (const std::string& digest : record.settled().votes()) {
+      const KnownRecord* vote = ledger_.find_vote(record, digest);
+      if (vote == nullptr || first == nullptr || vote->owner != first->owner) return false;
+    }
+    const auto& answers = ledger_.answers_to(wire::run_key(record), record.settled().item());
+    for (const KnownRecord* a : answers) {
+      for (const KnownRecord* b : answers) {
+        if (a->author == b->author || !ledger_.was_asked(*a) || !ledger_.was_asked(*b)) continue;
+        const auto one = as_vote(*a), other = as_vote(*b);
+        const double tolerance = std::max(1e-4, std::min(one.tolerance, other.tolerance));
+        if (contradicts(one, other, tolerance)) return true;
+      }
+    }
+    return false;
+  }
   std::map<std::pair<ItemKey, std::string>, First> settled_;  // A segment also by its prefix.
   bool database_lost_ = false;
 };
@@ -332,10 +359,6 @@ class NumbersAreRight final : public Checker {
       const pb::Record& verdict = verdict_that_counts(key, found->second);
       const pb::Settled& settled = verdict.settled();
       const std::vector<pb::Response> value(settled.responses().begin(), settled.responses().end());
-      const auto& classes = row.numeric_classes();
-      if (std::find(classes.begin(), classes.end(), settled.numeric_class()) == classes.end()) {
-        return wrong(name_of(key) + " has a value of a class that was not committed");
-      }
       // A machine that swaps choices can move a value by one tolerance beyond the honest noise.
       const double noise = plan_.noise * (has_swapper(plan_) ? 1 + 2 * kMaxHonestClaim : 1);
       // Other checkers follow a long text. It never equals its target, nor does its first segment.

@@ -1,6 +1,7 @@
 // What may rest on one vote: a trusted machine's answers, and provisional scores.
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <tuple>
@@ -63,7 +64,6 @@ class LoneAnswersAreTrusted final : public Checker {
     const std::string item = "item " + std::to_string(record.settled().item());
     if (!wire::has_lone_voters(request)) return wrong(item + " stands alone in a job of two votes");
     if (!request.trusted_alone()) return;
-    // A late vote may precede the one that counts.
     bool has_trusted_vote = false;
     for (const std::string& digest : record.settled().votes()) {
       const KnownRecord* vote = ledger_.find_vote(record, digest);
@@ -100,6 +100,70 @@ class LoneAnswersAreTrusted final : public Checker {
   std::set<std::pair<std::string, uint32_t>> seen_;  // Votes and items.
 };
 
+// Under --redundancy trusted, no answer of a machine stands alone before five of its answers have
+// been compared with another machine's. The exceptions are a pool without a second machine, one in
+// which nobody took a lease for the quorum wait, and a run that is cancelled.
+class FiveAnswersAreChecked final : public Checker {
+ public:
+  using Checker::Checker;
+
+  void on_send(const Node&, const pb::Envelope& envelope) override {
+    if (envelope.has_assign() && envelope.assign().row().request().trusted_alone()) {
+      const pb::JobRow& row = envelope.assign().row();
+      runs_[wire::run_key(row)].quorum_wait = milliseconds(row.request().quorum_wait_ms());
+    }
+    if (Run* run = envelope.has_lend() ? find(envelope.lend().key()) : nullptr)
+      run->is_excused |= !envelope.lend().many_owners();
+    if (Run* run = envelope.has_stop_job() ? find(envelope.stop_job().key()) : nullptr)
+      run->is_excused = true;
+    if (Run* run = envelope.has_grant() ? find(envelope.grant().key()) : nullptr) {
+      note_wait(*run);
+      run->last_grant = world_.now();
+      for (const pb::ItemRequests& item : envelope.grant().items()) run->items.insert(item.item());
+    }
+  }
+
+  void on_stored(const Node&, const roles::RecordChange& change) override {
+    for (const KnownRecord* known : ledger_.entries_of(change)) {
+      const pb::Record& record = known->record;
+      Run* run = record.settled().trusted_alone() ? find(record) : nullptr;
+      if (run == nullptr || !ledger_.is_genuine(*known)) continue;
+      note_wait(*run);
+      const KnownRecord* vote = ledger_.find_vote(record, record.settled().votes(0));
+      if (run->is_excused || vote == nullptr || !run->checked.insert(vote->author).second) continue;
+      const auto is_compared = [&](uint32_t item) {
+        std::set<std::string> machines;
+        for (const KnownRecord* answer : ledger_.answers_to(wire::run_key(record), item))
+          machines.insert(answer->author);
+        return machines.size() > 1 && machines.contains(vote->author);
+      };
+      if (const auto checks = std::ranges::count_if(run->items, is_compared); checks < 5)
+        wrong(world_.find(vote->author)->name + " had " + std::to_string(checks) + " checks");
+    }
+  }
+
+ private:
+  struct Run {
+    Duration quorum_wait{};
+    std::optional<Instant> last_grant;
+    bool is_excused = false;
+    std::set<uint32_t> items;
+    std::set<std::string> checked;  // Machines.
+  };
+  template <typename Key>
+  Run* find(const Key& key) {
+    const auto found = runs_.find(wire::run_key(key));
+    return found == runs_.end() ? nullptr : &found->second;
+  }
+  // Clocks run up to 2 % fast.
+  void note_wait(Run& run) const {
+    run.is_excused |=
+        world_.now() - run.last_grant.value_or(world_.now()) >= run.quorum_wait * 97 / 100;
+  }
+
+  std::map<RunKey, Run> runs_;
+};
+
 // The scores that everyone reads have no unchecked answer, except under --redundancy auto. A run
 // that has ended has no provisional score.
 class UncheckedScoresStayApart final : public Checker {
@@ -124,6 +188,7 @@ class UncheckedScoresStayApart final : public Checker {
 
 void add_checkers_of_lone_answers(AllCheckers& all) {
   all.add<LoneAnswersAreTrusted>("only a trusted answer stands alone");
+  all.add<FiveAnswersAreChecked>("five answers of a trusted machine are checked");
   all.add<UncheckedScoresStayApart>("provisional scores stay apart");
 }
 

@@ -88,7 +88,6 @@ class StoredAnswersAreUsed final : public Checker {
   void on_send(const Node&, const pb::Envelope& envelope) override {
     if (!is_watching_) return;
     if (envelope.has_assign()) note_stored(envelope.assign().row());
-    if (envelope.has_class_committed()) note_class(envelope.class_committed());
     if (!envelope.has_grant()) return;
     const pb::JobKey& key = envelope.grant().key();
     Stored& stored = stored_[{key.job(), key.run(), key.epoch()}];
@@ -123,7 +122,6 @@ class StoredAnswersAreUsed final : public Checker {
     uint32_t items = 1;
     std::set<uint32_t> settled;
     std::map<uint32_t, std::string> first_voters;
-    std::map<uint32_t, std::string> early_texts;  // Their classes, while the run has none.
   };
 
   static std::string name_of(const std::string& job, uint32_t item) {
@@ -131,15 +129,6 @@ class StoredAnswersAreUsed final : public Checker {
   }
   static size_t agreeing_votes(const pb::ItemResult& item) {
     return item.segment_votes() > 0 ? item.segment_votes() : static_cast<size_t>(item.votes_size());
-  }
-  // Texts that another class has begun are generated again when the first one is committed.
-  void note_class(const pb::ClassCommitted& committed) {
-    Stored& stored =
-        stored_[{committed.key().job(), committed.key().run(), committed.key().epoch()}];
-    if (committed.numeric_classes().empty()) return;
-    for (const auto& [index, its_class] : std::exchange(stored.early_texts, {})) {
-      if (its_class != committed.numeric_classes(0)) stored.first_voters.erase(index);
-    }
   }
   void note_stored(const pb::JobRow& row) {
     const auto [entry, is_new] = stored_.try_emplace({row.job(), row.run(), row.epoch()});
@@ -153,8 +142,6 @@ class StoredAnswersAreUsed final : public Checker {
       const pb::StoredVote& first = item.open_votes(0).votes(0);
       if (first.late() || item.open_votes(0).is_disputed()) continue;
       stored.first_voters[index] = first.machine();
-      if (row.numeric_classes().empty() && !first.text_digest().empty())
-        stored.early_texts[index] = first.numeric_class();
     }
   }
 

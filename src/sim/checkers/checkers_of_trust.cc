@@ -142,10 +142,12 @@ class HonestStoresAreNotStruck final : public Checker {
   using Checker::Checker;
   void on_send(const Node& node, const pb::Envelope& envelope) override {
     if (!envelope.has_silent_store() || node.insider) return;
+    // A twin that the server refuses has an old view, and is not heard.
+    if (node.line.admitted == 0 && shares_key(node)) return;
     const Node* store = world_.find(envelope.silent_store().machine());
     if (store == nullptr || store->insider) return;
     const bool feeds_nonsense = envelope.silent_store().what().starts_with("delivers ");
-    if (feeds_nonsense ? serves_altered_records(store->name) : has_excuse(node, *store)) return;
+    if (feeds_nonsense ? serves_altered_records(*store) : has_excuse(node, *store)) return;
     if (lacks_what_rotted(*store, envelope.silent_store())) return;
     wrong(node.name + " says that " + store->name + " " + envelope.silent_store().what());
   }
@@ -153,10 +155,11 @@ class HonestStoresAreNotStruck final : public Checker {
  private:
   static constexpr Duration kAfterwards = seconds(30);  // What ails one may be noticed so late.
 
-  [[nodiscard]] bool serves_altered_records(const std::string& store) const {
+  // Either of two nodes with one key may have served them.
+  [[nodiscard]] bool serves_altered_records(const Node& store) const {
     return std::any_of(plan_.faults.begin(), plan_.faults.end(), [&](const Fault& fault) {
-      return fault.node == store &&
-             (fault.kind == FaultKind::kRot || fault.kind == FaultKind::kLyingStore);
+      return (fault.kind == FaultKind::kRot || fault.kind == FaultKind::kLyingStore) &&
+             world_.node(fault.node).machine == store.machine;
     });
   }
   // Its only copy was fed, and then lost: no coordinator can tell that from one that is withheld.
@@ -178,12 +181,14 @@ class HonestStoresAreNotStruck final : public Checker {
       return it.machine() == store.machine && it.store_id() != store.records.store_id();
     });
   }
+  [[nodiscard]] bool shares_key(const Node& node) const {
+    return std::ranges::any_of(plan_.nodes, [&](const NodePlan& other) {
+      return !other.key_of.empty() && (other.key_of == node.name || other.name == node.name);
+    });
+  }
   // Two machines with one key displace each other, on far links before any message gets through.
   [[nodiscard]] bool has_twin(const Node& store) const {
-    return store.line.delay > Duration() &&
-           std::ranges::any_of(plan_.nodes, [&](const NodePlan& node) {
-             return !node.key_of.empty() && (node.key_of == store.name || node.name == store.name);
-           });
+    return store.line.delay > Duration() && shares_key(store);
   }
   [[nodiscard]] bool has_excuse(const Node& coordinator, const Node& store) const {
     return !is_calm() || is_gone(store) || has_twin(store) || was_troubled(store.name) ||

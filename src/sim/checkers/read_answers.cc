@@ -4,6 +4,26 @@
 
 namespace muster::sim {
 
+roles::coordinator::Vote as_vote(const KnownRecord& known) {
+  const pb::Answer& answer = known.record.answer();
+  roles::coordinator::Vote vote{.machine = known.author,
+                                .owner = known.owner,
+                                .digest = known.digest,
+                                .numeric_class = answer.numeric_class(),
+                                .responses = {answer.responses().begin(), answer.responses().end()},
+                                .model_digest = answer.model_digest(),
+                                .tolerance = answer.tolerance()};
+  vote.text = text_of(vote);
+  if (vote.text == 0) return vote;
+  pb::Record terms;
+  terms.ParseFromString(answer.grant().body());
+  for (const pb::GrantedDrafts& granted : terms.grant().drafts()) {
+    if (granted.item() == answer.item())
+      vote.drafts.assign(granted.hashes().begin(), granted.hashes().end());
+  }
+  return vote;
+}
+
 void ReadAnswers::see(const Node& sender, const pb::Envelope& envelope) {
   if (envelope.has_feed()) return on_feed(sender, envelope.feed());
   if (!envelope.has_subscribe()) return;

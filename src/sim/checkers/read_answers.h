@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/rng.h"
+#include "roles/coordinator/voting/votes.h"
 #include "sim/checkers/ledger.h"
 
 namespace muster::sim {
@@ -25,6 +26,9 @@ struct FeedKey {
   EpochKey reader;
   auto operator<=>(const FeedKey&) const = default;
 };
+
+// An answer, in the form in which two can be compared.
+roles::coordinator::Vote as_vote(const KnownRecord& known);
 
 // The requested answers that each coordinator has certainly read: those before the cursor from
 // which it asks a storage node for more.

@@ -268,25 +268,26 @@ void Forger::order_coordinator(const pb::JobKey& key, pb::Envelope& envelope) {
       envelope.mutable_frozen_committed()->set_digest(std::string(32, 'd'));
       return;
     default:
-      *envelope.mutable_class_committed()->mutable_key() = key;
-      envelope.mutable_class_committed()->add_numeric_classes("a class of nobody");
+      *envelope.mutable_votes_committed()->mutable_key() = key;
+      envelope.mutable_votes_committed()->set_revision(1);
   }
 }
 
 // As the job's coordinator.
 void Forger::ask_server_for(const pb::JobKey& key) {
-  pb::Envelope want, frozen, numeric, progress, holding;
+  pb::Envelope want, frozen, votes, progress, holding;
   *want.mutable_want_workers()->mutable_key() = key;
   for (const auto& [name, other] : world_.nodes())
     want.mutable_want_workers()->add_released(other->machine);
   *frozen.mutable_commit_frozen()->mutable_key() = key;
   frozen.mutable_commit_frozen()->set_digest(std::string(32, 'd'));
-  *numeric.mutable_commit_class()->mutable_key() = key;
-  numeric.mutable_commit_class()->set_numeric_class("a class of nobody");
+  *votes.mutable_commit_votes()->mutable_key() = key;
+  votes.mutable_commit_votes()->set_revision(UINT32_MAX);
+  votes.mutable_commit_votes()->add_parts()->set_request_digest(std::string(32, 'd'));
   *progress.mutable_job_progress()->mutable_key() = key;
   progress.mutable_job_progress()->set_settled(1'000'000);
   *holding.mutable_holding()->mutable_key() = key;
-  for (pb::Envelope* envelope : {&want, &frozen, &numeric, &progress, &holding})
+  for (pb::Envelope* envelope : {&want, &frozen, &votes, &progress, &holding})
     voice_.say_to_server(std::move(*envelope));
 }
 

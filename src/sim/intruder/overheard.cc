@@ -79,12 +79,6 @@ void Overheard::note(const pb::Envelope& envelope) {
       if (run.numeric_class.empty()) run.numeric_class = envelope.ready().numeric_class();
       break;
     }
-    case pb::Envelope::kClassCommitted: {
-      const pb::ClassCommitted& committed = envelope.class_committed();
-      if (!committed.numeric_classes().empty())
-        run_of(committed.key()).numeric_class = committed.numeric_classes(0);
-      break;
-    }
     default:
       break;
   }

@@ -17,7 +17,7 @@ struct OverheardRun {
   pb::JobKey key;           // Of the latest epoch.
   std::string coordinator;  // Machine.
   pb::ModelPin model;
-  std::string numeric_class;                   // One that may give values.
+  std::string numeric_class;                   // Of the first machine that was ready.
   std::map<uint32_t, pb::ItemRequests> items;  // By index.
   struct Lease {
     std::string machine;

@@ -34,7 +34,6 @@ void end(pb::JobRow& row, int64_t at_ms) {
   row.set_settled_items(kItems);
   row.set_total_items(kItems);
   row.set_frozen_digest(std::string(sha256("items of " + row.job()).view()));
-  row.add_numeric_classes("test");
   row.add_assignments()->set_epoch(1);
   row.mutable_assignments(0)->set_coordinator(std::string(64, 'c'));
   *row.mutable_result()->mutable_model() = row.model();

@@ -81,9 +81,26 @@ void Lines::open(Node& node) {
   });
 }
 
+// As io::Lines::admit() does, it ends the new line and the one that has its place.
+bool Lines::refuses_twins(Node& node, uint64_t session, const roles::NodeJoined& joined) {
+  const host::Twins::Instant now(world_.now().time_since_epoch());
+  twins_.forget_old(now);
+  if (!twins_.are_two(node.machine, joined.hello.instance(), now)) return false;
+  MUSTER_PROBE("two machines with one key are refused");
+  Node& holder = *world_.find(node.machine);
+  if (holder.line.admitted != 0) {
+    refuse(holder);
+    tell_server(roles::NodeLeft{node.machine});
+  }
+  node.line.refused = session;
+  learn_of_refusal(node, session);
+  return true;
+}
+
 // One line a machine: the one whose Hello came last. Should that be an older one, the node's own
 // closes, and it connects again.
 void Lines::admit(Node& node, uint64_t session, const roles::NodeJoined& joined) {
+  if (refuses_twins(node, session, joined)) return;
   const uint64_t before = std::exchange(node.line.admitted, session);
   Node& twin = world_.take_id(node);
   if (&twin != &node && twin.line.admitted != 0) {
@@ -148,6 +165,7 @@ void Lines::ping(Node& node) {
 }
 
 void Lines::close_all() {
+  twins_ = {};
   for (const auto& [name, node] : world_.nodes()) {
     node->line.admitted = 0;
     close(*node);

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "host/twins.h"
 #include "roles/role.h"
 
 namespace muster::sim {
@@ -106,6 +107,7 @@ class Lines {
   static pb::Envelope taken(const Travelling& envelope);
 
   void admit(Node& node, uint64_t session, const roles::NodeJoined& joined);
+  bool refuses_twins(Node& node, uint64_t session, const roles::NodeJoined& joined);
   void tell_server_of_close(Node& node, uint64_t session);
   void ping(Node& node);
   void retry(Node& node, Duration pause);
@@ -130,6 +132,7 @@ class Lines {
 
   World& world_;
   uint64_t next_session_ = 1;
+  host::Twins twins_;  // Of the server's process.
 };
 
 }  // namespace muster::sim

@@ -13,7 +13,6 @@ std::string cited(const pb::JobRow& run) { return citation_json(run, {}, "").at(
 TEST(CitationTest, ReportsTheVotesAndClassesThatTheItemsHad) {
   pb::JobRow run;
   run.mutable_request()->set_redundancy(2);
-  run.add_numeric_classes("planned");
   pb::TaskResult& task = *run.mutable_result()->add_tasks();
   task.add_numeric_classes("used");
   task.set_items(10);

@@ -57,6 +57,7 @@ class StoredAnswers {
     bool has_revoked_vote = false;
     long long at_ms = 0;
     bool is_own = false;
+    wire::RunKey run{};
     [[nodiscard]] bool is_usable() const { return item != nullptr && !has_revoked_vote; }
   };
 
@@ -128,8 +129,11 @@ class StoredAnswers {
     };
     for (const pb::ItemResult& item : chunk.items.results()) {
       if (item.request_digest() != digest || answer_kind(item) < kind) continue;
-      return {&item, std::ranges::any_of(item.votes(), is_revoked), location->second.at_ms,
-              is_own(id)};
+      return {&item,
+              std::ranges::any_of(item.votes(), is_revoked),
+              location->second.at_ms,
+              is_own(id),
+              {id.job, id.run}};
     }
     return {};
   }
@@ -143,15 +147,16 @@ class StoredAnswers {
 };
 
 // The run's own open votes include those that it has taken from other runs, so they come before a
-// single vote. Another run's come last.
+// single vote. So does another run's dispute.
 std::optional<pb::ItemResult> best_answer(const StoredAnswers::Answer& settled, OpenAnswers& open,
                                           const std::string& digest) {
-  if (!settled.is_usable() || answer_kind(*settled.item) != AnswerKind::kConfirmed) {
-    pb::ItemResult found = open.find(digest, /*of_other_runs=*/!settled.is_usable());
-    if (!found.open_votes().empty()) return found;
-  }
-  if (!settled.is_usable()) return std::nullopt;
-  return roles::reusable_part(*settled.item, settled.is_own);
+  std::optional<pb::ItemResult> answer;
+  if (settled.is_usable()) answer = roles::reusable_part(*settled.item, settled.is_own);
+  if (answer && answer_kind(*settled.item) == AnswerKind::kConfirmed) return answer;
+  pb::ItemResult found = open.find(digest, answer ? &settled.run : nullptr);
+  if (found.open_votes().empty()) return answer;
+  if (answer) found.mutable_dissent()->Swap(answer->mutable_dissent());
+  return found;
 }
 
 void write_answers_of_kind(soci::session& sql, const roles::SaveItems& save,

@@ -5,6 +5,7 @@
 #include "base/digest.h"
 #include "io/database/connection/connection.h"
 #include "io/database/jobs/item_rows.h"
+#include "io/database/jobs/open_answers.h"
 #include "io/database/schema/migrated_database_for_test.h"
 #include "io/database/schema/open_vote_rows.h"
 #include "io/database/schema/rows.h"
@@ -179,17 +180,46 @@ TEST_P(AnswerRowsTest, AFirstVoteGoesWhenItsItemSettlesOrItsRunIsNoLongerRetaine
   EXPECT_EQ(rows_of("open_votes"), 2);
 }
 
-TEST_P(AnswerRowsTest, ADisputeServesLaterRunsUnlessItHasFailedItsOwn) {
+TEST_P(AnswerRowsTest, ADisputeServesLaterRunsHoweverItsOwnHasEnded) {
   const pb::JobRow row = run_of("a1", "first"), later = run_of("b2", "first");
   for (const pb::JobState state : {pb::JOB_STATE_CANCELLED, pb::JOB_STATE_FAILED}) {
     begin(row, state);
     save_votes(row, {open_votes(0, {-1, -9})});
     EXPECT_EQ(find(row).found(0).open_votes(0).votes(1).responses(0).loglikelihood(), -9);
-    EXPECT_EQ(find(later).found_size(), state == pb::JOB_STATE_FAILED ? 1 : 2);
+    ASSERT_EQ(find(later).found_size(), 2);
+    EXPECT_TRUE(find(later).found(0).open_votes(0).is_disputed());
   }
   run_sql("UPDATE run_voters SET revoked = 1 WHERE machine = 'm0'");
   ASSERT_EQ(find(row).found_size(), 1);
   EXPECT_EQ(find(row).found(0).open_votes(0).votes(0).machine(), "m1");
+}
+
+TEST_P(AnswerRowsTest, ADisputeComesBeforeASingleVoteUntilForceOrTwoVotesEndIt) {
+  const auto run_at = [&](const std::string& job, bool force = false) {
+    pb::JobRow row = run_of(job, "first");
+    row.set_accepted_at_ms(++now_ms_);
+    row.mutable_request()->set_force(force);
+    row.mutable_result()->add_tasks()->set_least_votes(1);
+    begin(row, pb::JOB_STATE_DONE);
+    return row;
+  };
+  const auto is_disputed = [&](int question) {
+    const pb::ItemResult found = find(run_of("ff", "first")).found(question);
+    return found.open_votes_size() > 0 && found.open_votes(0).is_disputed();
+  };
+  const pb::JobRow alone = run_at("a1");
+  settle(alone, {1, 1});
+  EXPECT_FALSE(has_later_dispute(connection_->session(), alone));
+  save_votes(run_at("a2"), {open_votes(0, {-1, -9}), open_votes(1, {-1, -9})});
+  EXPECT_TRUE(has_later_dispute(connection_->session(), alone));
+  EXPECT_TRUE(is_disputed(0));
+  settle(run_at("a3"), {1, 2});
+  EXPECT_TRUE(is_disputed(0));
+  EXPECT_FALSE(is_disputed(1));
+  const pb::JobRow forced = run_at("a4", /*force=*/true);
+  settle(forced, {1});
+  EXPECT_FALSE(is_disputed(0));
+  EXPECT_FALSE(has_later_dispute(connection_->session(), forced));
 }
 
 TEST_P(AnswerRowsTest, AFurtherVoteKeepsTheStoredText) {

@@ -12,15 +12,29 @@
 
 namespace muster::io {
 
+namespace {
+
+// Empty if there is no such run.
+pb::JobRow read_abridged_row(soci::session& sql, const wire::RunKey& run) {
+  std::string text;
+  sql << "SELECT " << abridged_row_of("jobs")
+      << " FROM jobs WHERE job = :job AND run = " << run.run,
+      soci::use(run.job), soci::into(text);
+  pb::JobRow row;
+  if (!sql.got_data() || !from_text(text, row)) row.Clear();
+  return row;
+}
+
+bool has_dispute(const pb::ItemResult& found) {
+  return std::ranges::any_of(found.open_votes(), &pb::OpenVotes::is_disputed);
+}
+
+}  // namespace
+
 const OpenAnswers::Source& OpenAnswers::source_of(const wire::RunKey& run) {
   const auto [entry, is_new] = sources_.try_emplace(run);
-  if (!is_new) return entry->second;
-  std::string text;
-  sql_ << "SELECT " << abridged_row_of("jobs")
-       << " FROM jobs WHERE job = :job AND run = " << run.run,
-      soci::use(run.job), soci::into(text);
-  if (!sql_.got_data() || !from_text(text, entry->second.row)) entry->second.row.Clear();
-  entry->second.revoked = revoked_voters(sql_, run.job, run.run);
+  if (is_new)
+    entry->second = {read_abridged_row(sql_, run), revoked_voters(sql_, run.job, run.run)};
   return entry->second;
 }
 
@@ -32,8 +46,6 @@ pb::ItemResult OpenAnswers::read(const wire::RunKey& run, std::vector<pb::OpenVo
   pb::ItemResult found;
   size_t bytes = 0;
   for (pb::OpenVotes& part : parts) {
-    // A failed run has reported its disputes, and the next one tries those items again.
-    if (part.is_disputed() && run != own_ && source.row.state() == pb::JOB_STATE_FAILED) break;
     auto& votes = *part.mutable_votes();
     // The remaining votes may have the revoked machine's numbers.
     if (std::ranges::any_of(votes, is_revoked) &&
@@ -51,27 +63,44 @@ pb::ItemResult OpenAnswers::read(const wire::RunKey& run, std::vector<pb::OpenVo
   return found;
 }
 
-pb::ItemResult OpenAnswers::find(const std::string& digest, bool of_other_runs) {
+pb::ItemResult OpenAnswers::find(const std::string& digest, const wire::RunKey* answered) {
   const auto runs = located_.find(digest);
   if (runs == located_.end()) return {};
   if (const auto own = runs->second.find(own_); own != runs->second.end()) {
     pb::ItemResult found = read(own_, own->second);
     if (!found.open_votes().empty()) return found;
   }
-  pb::ItemResult latest;
-  if (only_own_ || !of_other_runs) return latest;
-  int64_t latest_ms = 0;
+  if (only_own_) return {};
+  std::multimap<int64_t, const wire::RunKey*> by_age;
+  if (answered != nullptr) by_age.emplace(source_of(*answered).row.accepted_at_ms(), nullptr);
   for (const auto& [run, parts] : runs->second) {
     const pb::JobRow& row = source_of(run).row;
-    if (!wire::is_over(row.state()) || wire::reuse_scope(row).submitter != scope_.submitter ||
-        row.accepted_at_ms() < latest_ms)
-      continue;
-    pb::ItemResult found = read(run, parts);
-    if (found.open_votes().empty()) continue;
-    latest = std::move(found);
-    latest_ms = row.accepted_at_ms();
+    if (!row.job().empty() && wire::reuse_scope(row).submitter == scope_.submitter)
+      by_age.emplace(row.accepted_at_ms(), &run);
   }
-  return latest;
+  pb::ItemResult best;
+  for (const auto& [accepted_ms, run] : by_age) {
+    const pb::JobRow& row = source_of(run == nullptr ? *answered : *run).row;
+    if (row.request().force()) best.Clear();
+    if (run == nullptr) continue;
+    pb::ItemResult found = read(*run, runs->second.at(*run));
+    const bool is_first_vote = answered == nullptr && wire::is_over(row.state()) &&
+                               !found.open_votes().empty() && !has_dispute(best);
+    if (is_first_vote || has_dispute(found)) best = std::move(found);
+  }
+  return best;
+}
+
+bool has_later_dispute(soci::session& sql, const pb::JobRow& run) {
+  const auto has_lone_answers = [](const pb::TaskResult& task) { return task.least_votes() < 2; };
+  if (std::ranges::none_of(run.result().tasks(), has_lone_answers)) return false;
+  const wire::ReuseScope scope = wire::reuse_scope(run);
+  const auto is_of_researcher = [&](const wire::RunKey& other) {
+    return other != wire::run_key(run) &&
+           wire::reuse_scope(read_abridged_row(sql, other)).submitter == scope.submitter;
+  };
+  return std::ranges::any_of(runs_with_disputes(sql, scope.model, run.accepted_at_ms()),
+                             is_of_researcher);
 }
 
 }  // namespace muster::io

@@ -16,7 +16,7 @@
 namespace muster::io {
 
 // Finds the stored votes on open items that a run may use: its own, and those of its researcher's
-// runs that have ended (docs/internals/reuse.md). The methods throw what SOCI throws.
+// other runs (docs/internals/reuse.md). The methods throw what SOCI throws.
 class OpenAnswers {
  public:
   // `own` is the run that asks. `sql` outlives the object.
@@ -28,9 +28,12 @@ class OpenAnswers {
     located_ = read_open_votes(sql_, scope_.model, digests);
   }
 
-  // An item with the `open_votes` of one run, which is the own or else the latest. It has none if
-  // no run has a vote that counts.
-  [[nodiscard]] pb::ItemResult find(const std::string& digest, bool of_other_runs);
+  // An item with the `open_votes` of one run: the own, or else the latest with a dispute, or else
+  // the latest that has ended. It has none if no run has a vote that counts.
+  //
+  // `answered` is the run that has settled the item with one vote, or null. Only a dispute then
+  // comes before that answer. A run with --force ends the disputes of earlier ones.
+  [[nodiscard]] pb::ItemResult find(const std::string& digest, const wire::RunKey* answered);
 
  private:
   struct Source {
@@ -47,5 +50,9 @@ class OpenAnswers {
   std::map<std::string, OpenVotesByRun> located_;
   std::map<wire::RunKey, Source> sources_;
 };
+
+// Whether this finished run has answers with one vote, and a run of its researcher has since left a
+// dispute on the same model. A new run then finds out whether that concerns its items.
+bool has_later_dispute(soci::session& sql, const pb::JobRow& run);
 
 }  // namespace muster::io

@@ -1,6 +1,7 @@
 #include "io/database/schema/open_vote_rows.h"
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -80,6 +81,27 @@ std::map<std::string, OpenVotesByRun> read_open_votes(soci::session& sql, const 
     runs[{job, static_cast<uint32_t>(run)}].push_back(std::move(part));
   }
   return found;
+}
+
+std::vector<wire::RunKey> runs_with_disputes(soci::session& sql, const std::string& model,
+                                             int64_t since_ms) {
+  std::string job, data;
+  long long run = 0;
+  soci::statement rows =
+      (sql.prepare << "SELECT v.job, v.run, " << hex_column(sql, "data")
+                   << " FROM open_votes AS v JOIN jobs ON jobs.job = v.job AND jobs.run = v.run "
+                      "WHERE model_key = "
+                   << model_literal(sql, model) << " AND kind = " << kVotesRow
+                   << " AND (ended_ms >= " << since_ms << " OR state NOT IN "
+                   << list_of_what_is_over() << ")",
+       soci::into(job), soci::into(run), soci::into(data));
+  rows.execute();
+  std::set<wire::RunKey> runs;
+  while (rows.fetch()) {
+    pb::OpenVotes part;
+    if (from_text(data, part) && part.is_disputed()) runs.insert({job, static_cast<uint32_t>(run)});
+  }
+  return {runs.begin(), runs.end()};
 }
 
 void read_open_texts(soci::session& sql, const std::string& model, const wire::RunKey& run,

@@ -42,8 +42,8 @@ OpenWork open_work(const Situation& s, std::vector<VoterGroup>& groups) {
     work.items += cost;
     work.votes += cost * static_cast<double>(missing);
     for (size_t i = 0; i < bounded; ++i) {
-      const bool has_voted = s.items.rules().distinct_owners ? item.votes.has_owner(groups[i].name)
-                                                             : item.votes.has(groups[i].name);
+      const bool has_voted = s.items.has_distinct_owners() ? item.votes.has_owner(groups[i].name)
+                                                           : item.votes.has(groups[i].name);
       if (!is_answered || !has_voted) groups[i].open_cost += cost;
     }
   };
@@ -138,9 +138,8 @@ Forecast Forecaster::update(Instant now, const Situation& s) {
     const Work begun = measure(s, machine, seconds, decay);
     const Work rate = meters_.at(machine).rate();
     if (rate.cost <= 0) continue;
-    const bool is_lone = s.may_answer_alone(machine) && s.may_be_reference(machine);
-    const std::string& name =
-        s.items.rules().distinct_owners ? *s.machines.owner(machine) : machine;
+    const bool is_lone = s.may_answer_alone(machine);
+    const std::string& name = s.items.has_distinct_owners() ? *s.machines.owner(machine) : machine;
     VoterGroup& group = is_lone ? lone : by_name.try_emplace(name, VoterGroup{name}).first->second;
     group.cost_per_second += rate.cost;
     group.begun_cost += begun.cost;

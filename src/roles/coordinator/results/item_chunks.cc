@@ -16,7 +16,7 @@ namespace {
 // What an item may come to as a message: a value, and as many votes as are kept, each with numbers
 // of its own.
 size_t most_bytes(const Item& item, const eval::Scoring& scoring) {
-  constexpr size_t kVotes = ItemVotes::kMostKept + 1, kOfVote = 250, kOfItem = 70;
+  constexpr size_t kVotes = ItemVotes::kMaxVoters + 1, kOfVote = 250, kOfItem = 70;
   constexpr size_t kOfResponse = 32, kOfNumber = sizeof(double);
   constexpr size_t kTextPerToken = 64, kMostText = 48u << 10, kOfTokenId = 5;
   const auto requests = static_cast<size_t>(item.request_count());

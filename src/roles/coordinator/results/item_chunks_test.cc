@@ -87,7 +87,7 @@ class ItemChunksTest : public testing::Test {
 
   using Names = std::vector<std::string>;
   pb::JobKey key_;
-  Items items_{2, [](const Item&) { return 2; }};
+  Items items_{2};
   ItemChunks chunks_{key_, 2};
   Instant now_{seconds(100)};
   pb::CommitItems last_;
@@ -323,7 +323,7 @@ TEST_F(ItemChunksTest, ARunThatFailsSaysAllThatHasBegunAFewAtATime) {
 TEST_F(ItemChunksTest, WhatIsSaidFitsIntoAMessage) {
   freeze({100}, 256);
   for (uint32_t i = 0; i < 100; ++i) {
-    for (size_t v = 0; v < ItemVotes::kMostKept; ++v) {
+    for (size_t v = 0; v < ItemVotes::kMaxVoters; ++v) {
       (void)items_.vote(i, vote_of(std::string(63, 'm') + static_cast<char>('a' + v), 256,
                                    -100.0 / (1.0 + static_cast<double>(v))));
     }

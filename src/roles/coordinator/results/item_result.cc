@@ -5,7 +5,6 @@
 #include "eval/metric.h"
 #include "eval/tasks/evaluate.h"
 #include "roles/coordinator/state/first_votes.h"
-#include "roles/coordinator/state/judging.h"
 #include "wire/model/text_cuts.h"
 #include "wire/pages/item_requests.h"
 #include "wire/results/item_marks.h"
@@ -17,8 +16,9 @@ namespace {
 namespace mark = item_mark;
 
 bool has_disagreeing_vote(const Item* item) {
-  return std::ranges::any_of(item->votes.all(),
-                             [&](const Vote& vote) { return !judgement_of(*item, vote).agrees; });
+  const Decision decision = item->decision();
+  return std::ranges::any_of(decision.standing,
+                             [&](const Vote* vote) { return !decision.judge(*vote).agrees; });
 }
 
 uint32_t marks_of(const Item& item, const eval::Scoring& scoring, bool is_right, size_t wanted) {
@@ -36,8 +36,8 @@ std::optional<uint32_t> parting_token(const Vote& vote, const Vote& value) {
   });
 }
 
-pb::ItemVote vote_of(const Item& item, const Vote& vote) {
-  const Judgement judgement = judgement_of(item, vote);
+pb::ItemVote vote_of(const Item& item, const Decision& decision, const Vote& vote) {
+  const Judgement judgement = decision.judge(vote);
   const Deviation from_value = deviation(vote, item.value, judgement.tolerance);
   pb::ItemVote out;
   out.set_machine(vote.machine);
@@ -45,7 +45,7 @@ pb::ItemVote vote_of(const Item& item, const Vote& vote) {
   out.set_numeric_class(vote.numeric_class);
   out.set_gave_value(vote.digest == item.value.digest);
   out.set_agrees(judgement.agrees);
-  out.set_late(vote.is_late);
+  out.set_late(item.is_late(vote));
   out.set_reused(vote.is_reused);
   out.set_charged(judgement.is_charged);
   out.set_outvoted(judgement.is_outvoted || judgement.is_contested);
@@ -87,8 +87,9 @@ void add_votes_of_segments(const Item& text, pb::ItemResult& out) {
   size_t least_machines = SIZE_MAX, least_owners = SIZE_MAX;
   for (const Item* segment : text.segments) {
     std::set<std::string> machines, owners;
+    const Decision decision = segment->decision();
     for (const Vote& vote : segment->votes.all()) {
-      const pb::ItemVote judged = vote_of(*segment, vote);
+      const pb::ItemVote judged = vote_of(*segment, decision, vote);
       merge_vote(judged, out);
       if (!is_support(judged)) continue;
       machines.insert(vote.machine);
@@ -136,7 +137,7 @@ std::optional<std::string> failure_of(const Item& item, bool is_file) {
            !wire::is_cut_by_cache(vote.responses.front());
   };
   const auto omits_cut = [&](const Vote& vote) {
-    return !reports_cut(vote) && judgement_of(item, vote).agrees;
+    return !reports_cut(vote) && item.decision().judge(vote).agrees;
   };
   if (!is_file || !item.is_settled() || !reports_cut(item.value) ||
       std::ranges::any_of(item.votes.all(), omits_cut))
@@ -158,6 +159,7 @@ pb::ItemResult item_result(const Item& item, const eval::Scoring& scoring, size_
     failed.set_is_impossible(item.is_impossible);
     return failed;
   }
+  if (item.is_open()) return {};
   const std::vector<pb::Response> responses = item.value.responses.whole();
   const eval::Verdict verdict = eval::judge(scoring, item.for_scoring(), to_responses(responses));
   pb::ItemResult out;
@@ -173,7 +175,8 @@ pb::ItemResult item_result(const Item& item, const eval::Scoring& scoring, size_
     out.mutable_reused_from()->set_numeric_class(item.value.numeric_class);
     return out;
   }
-  for (const Vote& vote : item.votes.all()) *out.add_votes() = vote_of(item, vote);
+  const Decision decision = item.decision();
+  for (const Vote* vote : decision.standing) *out.add_votes() = vote_of(item, decision, *vote);
   if (!item.segments.empty()) add_votes_of_segments(item, out);
   describe_first_votes(item, out);
   std::stable_partition(out.mutable_votes()->begin(), out.mutable_votes()->end(),

@@ -10,7 +10,8 @@ namespace muster::roles::coordinator {
 
 // What came of a settled item, for the server to keep: its value, its marks
 // (wire/results/item_marks.h), and each vote beside the value, the one that gave it first, the
-// others in order of digest. A failed item has only its mark and the cause. Pure.
+// others in order of digest. A failed item has only its mark and the cause, and a reopened one
+// nothing. Pure.
 //
 //   scoring  its task's: the main metric decides whether the item is right, and a tie
 //   wanted   agreeing votes, where not one trusted machine was enough

@@ -43,7 +43,6 @@ class ItemResultTest : public testing::Test {
     item.requests = {{"question", " right"}, {"question", " wrong"}};
     item.lengths = {5, 5};
     Rng rng(1);
-    items.set_classes({"approximate-A"});
     items.freeze(tasks, rng);
   }
   void vote(const Vote& vote) { (void)items.vote(0, vote); }
@@ -51,7 +50,7 @@ class ItemResultTest : public testing::Test {
     items.settle(0, value, votes, trusted_alone);
     return item_result(items[0], kByAcc, 2);
   }
-  Items items{2, [](const Item&) { return 2; }};
+  Items items{2};
 };
 
 TEST_F(ItemResultTest, HasTheValueAndTheVotesTheOneThatGaveItFirst) {
@@ -100,7 +99,7 @@ TEST_F(ItemResultTest, MarksSayWhatBecameOfIt) {
       {"more votes than are wanted", answer(-1, -2), 3, false, mark::kRight},
   };
   for (const auto& row : rows) {
-    Items its{2, [](const Item&) { return 2; }};
+    Items its{2};
     auto tasks = std::make_shared<FrozenTasks>(items.frozen().tasks());
     Rng rng(1);
     its.freeze(tasks, rng);
@@ -125,7 +124,7 @@ TEST_F(ItemResultTest, MarksAreByTheMainMetric) {
       {"an empty one is no tie", answer(-1, -1), {5, 0}, mark::kRight | mark::kTie, mark::kRight},
   };
   for (const auto& row : rows) {
-    Items its{2, [](const Item&) { return 2; }};
+    Items its{2};
     auto tasks = std::make_shared<FrozenTasks>(items.frozen().tasks());
     tasks->front().items.edit().front().lengths = row.lengths;
     Rng rng(1);

@@ -9,8 +9,8 @@
 #include "base/token_lists.h"
 #include "eval/task_data.h"
 #include "roles/coordinator/results/item_result.h"
-#include "roles/coordinator/state/judging.h"
 #include "roles/coordinator/voting/list_votes.h"
+#include "wire/bounds.h"
 #include "wire/records/run_key.h"
 #include "wire/results/finished_task.h"
 #include "wire/results/merge_scores.h"
@@ -79,7 +79,7 @@ uint32_t prompt_cut_to(const Item& item) {
     return vote.responses.empty() ? 0 : vote.responses.front().cut_to();
   };
   for (const Vote& vote : item.votes.all()) {
-    if (reported(vote) > 0 && judgement_of(item, vote).agrees) return reported(vote);
+    if (reported(vote) > 0 && item.decision().judge(vote).agrees) return reported(vote);
   }
   return reported(item.value);
 }
@@ -154,18 +154,18 @@ wire::TaskAnswers view_of_items(std::span<const Item> items, bool is_file) {
 }
 
 bool has_contested_vote(const Item* item) {
-  if (!item->is_settled()) return false;
-  return item->votes.disputed() && std::ranges::any_of(item->votes.all(), [&](const Vote& vote) {
-           return judgement_of(*item, vote).is_contested;
-         });
+  if (!item->is_settled() || item->is_reused || !item->votes.disputed()) return false;
+  const Decision decision = item->decision();
+  return std::ranges::any_of(decision.standing,
+                             [&](const Vote* vote) { return decision.judge(*vote).is_contested; });
 }
 
-void add_contests(const Items& items, std::span<const Item> own, pb::TaskResult& out) {
+void add_contests(std::span<const Item> own, pb::TaskResult& out) {
   int64_t by_one_owner = 0, by_one_vote = 0;
   for (const Item& item : own) {
     const std::vector<const Item*> parts = item.parts();
     const auto part = std::ranges::find_if(parts, has_contested_vote);
-    if (part == parts.end() && !items.has_stored_contest(item)) continue;
+    if (part == parts.end() && !(item.was_won_by_one_owner && item.is_settled())) continue;
     ++((part == parts.end() ? item : **part).votes_at_settling == 1 ? by_one_vote : by_one_owner);
   }
   const auto add = [&](int64_t count, const char* words) {
@@ -180,19 +180,16 @@ void add_contests(const Items& items, std::span<const Item> own, pb::TaskResult&
       "with --redundancy 2");
 }
 
-// The reference classes come first, in their order. Reused answers can be of others.
-void add_classes(std::span<const Item> items, const VotingRules& rules, pb::TaskResult& out) {
-  std::set<std::string> classes;
+// The class that gave most values comes first.
+void add_classes(std::span<const Item> items, pb::TaskResult& out) {
+  std::map<std::string, size_t> values;
   for (const Item& item : items) {
-    if (item.is_settled()) classes.insert(item.value.numeric_class);
+    if (item.is_settled()) ++values[item.value.numeric_class];
   }
-  for (const std::string& name : rules.classes) {
-    if (classes.erase(name) > 0) out.add_numeric_classes(name);
-  }
-  for (const std::string& name : classes) {
-    if (static_cast<size_t>(out.numeric_classes_size()) == Items::kMostClasses) return;
-    out.add_numeric_classes(name);
-  }
+  std::vector<std::pair<std::string, size_t>> classes(values.begin(), values.end());
+  std::ranges::stable_sort(classes, std::greater(), [](const auto& entry) { return entry.second; });
+  classes.resize(std::min(classes.size(), wire::kMostClasses));
+  for (const auto& [name, count] : classes) out.add_numeric_classes(name);
 }
 
 // An open item counts as having one vote, except in an open job, where it was dropped.
@@ -256,9 +253,9 @@ pb::TaskResult task_result(const pb::JobRow& row, const Items& items, size_t ind
   added.set_task_digest(items.frozen().task_digest(index));
   added.set_uploaded(wire::route_of(row).is_upload());
   add_votes(own, row.request(), added);
-  add_classes(own, items.rules(), added);
+  add_classes(own, added);
   wire::finish_task(row, task, view_of_items(own, wire::has_files(row.request())), added);
-  add_contests(items, own, added);
+  add_contests(own, added);
   add_note(note_on_split_markers(row.model(), task), added);
   add_note(note_on_unanswered(items), added);
   add_tolerance(own, task.scoring, added);
@@ -294,9 +291,10 @@ std::map<std::string, std::string> contested_votes(const Items& items) {
   std::map<std::string, std::string> found;
   for (const Item& whole : items) {
     for (const Item* item : whole.parts()) {
-      if (!item->is_settled() || !item->votes.disputed()) continue;
+      if (!has_contested_vote(item)) continue;
+      const Decision decision = item->decision();
       for (const Vote& vote : item->votes.all()) {
-        if (found.contains(vote.machine) || !judgement_of(*item, vote).is_contested) continue;
+        if (found.contains(vote.machine) || !decision.judge(vote).is_contested) continue;
         found[vote.machine] = items.frozen().name_of(*item) + ", " + difference(vote, item->value);
       }
     }

@@ -8,7 +8,7 @@
 #include "eval/task_data.h"
 #include "roles/coordinator/results/item_result.h"
 #include "roles/coordinator/reuse.h"
-#include "roles/coordinator/state/judging.h"
+#include "roles/coordinator/voting/judging.h"
 #include "wire/model/text_cuts.h"
 #include "wire/results/group_scores.h"
 #include "wire/results/result_table.h"
@@ -46,7 +46,6 @@ class JobResultTest : public testing::Test {
       }
     }
     Rng rng(1);
-    items.set_classes({"B", "A"});
     items.freeze(tasks, rng);
   }
   void settle(uint32_t index, bool right, size_t votes = 2, const std::string& its_class = "A") {
@@ -61,7 +60,7 @@ class JobResultTest : public testing::Test {
 
   pb::JobRow row;
   std::shared_ptr<FrozenTasks> tasks = std::make_shared<FrozenTasks>();
-  Items items{2, [](const Item&) { return 2; }};
+  Items items{2};
 };
 
 TEST_F(JobResultTest, EachTaskHasItsOwnItems) {
@@ -187,11 +186,10 @@ TEST_F(JobResultTest, SaysOfHowManyVotesItIs) {
   EXPECT_EQ(out.tasks(2).least_votes(), 5u);
 }
 
-TEST_F(JobResultTest, NamesTheClassesOfItsValuesInTheOrderOfTheRules) {
-  freeze({2, 1});
-  settle(0, true, 2, "A");
-  settle(1, true, 2, "B");
-  settle(2, true, 2, "A");
+TEST_F(JobResultTest, NamesTheClassesOfItsValuesTheMostFrequentFirst) {
+  freeze({3, 1});
+  for (const uint32_t item : {0u, 3u}) settle(item, true, 2, "A");
+  for (const uint32_t item : {1u, 2u}) settle(item, true, 2, "B");
   const pb::JobResult out = result();
   ASSERT_EQ(out.tasks(0).numeric_classes_size(), 2);
   EXPECT_EQ(out.tasks(0).numeric_classes(0), "B");
@@ -275,7 +273,7 @@ TEST_F(JobResultTest, NotesTheItemsOnWhichOneOwnerOutvotedAnother) {
     (void)items.vote(item, {"x", item == 0 ? "a" : "c", sha256("x"), "A", answer(true)});
     (void)items.vote(item, {"b1", "b", sha256("b1"), "A", answer(false)});
     settle(item, true);
-    EXPECT_EQ(judgement_of(items[item], *items[item].votes.find("b1")).is_outvoted, item == 1);
+    EXPECT_EQ(items[item].decision().judge(*items[item].votes.find("b1")).is_outvoted, item == 1);
   }
   EXPECT_NE(result().tasks(0).note().find("in 1 of 2 items one owner's machines outvoted"),
             std::string::npos);

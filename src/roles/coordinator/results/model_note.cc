@@ -55,12 +55,31 @@ std::string note_on_trust(const Situation& s) {
          "operator can change that with 'muster machine trust'";
 }
 
+// A pool of one machine has no checks, which the table shows.
+std::string note_on_checks(const Situation& s) {
+  if (s.lone_voters != LoneVoters::kTrusted || s.machines.known().size() < 2) return "";
+  const auto is_trusted = [&](const Vote& vote) { return s.may_answer_alone(vote.machine); };
+  size_t due = 0, done = 0;
+  for (const Item& whole : s.items) {
+    const Item& item = *whole.parts().front();
+    if (!item.is_settled() || item.is_reused || !(item.is_check || item.is_required_check) ||
+        std::ranges::none_of(item.votes.all(), is_trusted))
+      continue;
+    ++due;
+    done += item.votes.size() > 1 ? 1 : 0;
+  }
+  if (done == due) return "";
+  return std::to_string(done) + " of " + std::to_string(due) +
+         " checks of trusted machines' answers were done; no machine could do the others in time";
+}
+
 }  // namespace
 
 wire::Notes job_notes(const Situation& s) {
   wire::Notes notes = {wire::make_note(pb::Note::MODEL, note_of_machines(s)),
                        wire::make_note(pb::Note::MODEL, note_on_fallbacks(s)),
-                       wire::make_note(pb::Note::OTHER, note_on_trust(s))};
+                       wire::make_note(pb::Note::OTHER, note_on_trust(s)),
+                       wire::make_note(pb::Note::OTHER, note_on_checks(s))};
   std::erase_if(notes, [](const pb::Note& note) { return note.text().empty(); });
   return notes;
 }

@@ -24,8 +24,10 @@ std::vector<const Item*> parts_so_far(const Items& items, const Item& item) {
 
 Digest digest_of_votes(const Item& part) {
   std::string all = part.digest();
-  for (const Vote& vote : part.votes.all())
-    all.append(vote.digest.view()).append(vote.is_late ? "l" : "-");
+  const Ballot& ballot = part.votes.ballot();
+  for (const Vote& vote : ballot.votes)
+    all.append(vote.digest.view()).append(part.is_late(vote) ? "l" : "-");
+  all += std::to_string(ballot.distrusted.size()) + (part.is_contested() ? "d" : "-");
   return sha256(all);
 }
 
@@ -48,16 +50,19 @@ void VoteWriter::note(const ItemIndices& changed) {
   for (const uint32_t index : changed) {
     if (has_result(index)) continue;
     changed_.insert(index);
-    is_urgent_ |= items_.outcome(index).votes.disputed();
+    is_urgent_ |= items_.outcome(index).is_contested();
   }
 }
 
 void VoteWriter::forget(const ItemIndices& changed) {
   for (const uint32_t index : changed) {
+    // The result of an item that had settled before it failed may have erased its stored votes.
+    const bool is_sent_again = items_.outcome(index).has_failed && sent_.contains(index);
+    if (is_sent_again) changed_.insert(index);
+    if (is_sent_again || has_result(index)) sent_.erase(index);
     if (!has_result(index)) continue;
     changed_.erase(index);
     round_.erase(index);
-    sent_.erase(index);
   }
 }
 
@@ -116,8 +121,6 @@ void VoteWriter::begin_message() {
 }
 
 size_t VoteWriter::add_if_changed(uint32_t index, const Item& part, pb::CommitVotes& commit) {
-  // The stored votes still show the dispute, of which one side was withdrawn for a recheck.
-  if (part.has_open_dispute() && !part.votes.disputed()) return 0;
   // A later segment has no stored votes before its first one.
   if (part.segment > 0 && part.votes.size() == 0 && !sent_[index].contains(part.segment)) return 0;
   Sent& sent = sent_[index][part.segment];

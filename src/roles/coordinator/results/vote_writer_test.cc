@@ -64,7 +64,7 @@ class VoteWriterTest : public testing::Test {
   }
 
   size_t requests_ = 0;
-  Items items_{2, [](const Item&) { return 2; }};
+  Items items_{2};
   VoteWriter writer_{{}, items_};
   Instant now_{seconds(100)};
 };
@@ -93,8 +93,8 @@ TEST_F(VoteWriterTest, SendsBothSidesOfADisputeAtOnceAndUntilTheyAreCommitted) {
   ASSERT_EQ(first.parts_size(), 1);
   EXPECT_TRUE(first.parts(0).is_disputed());
   ASSERT_EQ(first.parts(0).votes_size(), 2);
-  EXPECT_EQ(first.parts(0).votes(0).responses(0).loglikelihood(), -1);
-  EXPECT_EQ(first.parts(0).votes(1).responses(0).loglikelihood(), -1000);
+  for (const pb::StoredVote& stored : first.parts(0).votes())
+    EXPECT_EQ(stored.responses(0).loglikelihood(), stored.machine() == "a" ? -1 : -1000);
   EXPECT_EQ(commit_after({}), -1);
   EXPECT_EQ(commit_after(kRepeatEvery), 1);
   EXPECT_EQ(commit_after(kRepeatEvery), -1);

@@ -37,11 +37,7 @@ size_t places(const Situation& s, const std::string& machine, const Item& item) 
   const std::set<std::string>& at_it = s.holders(item);
   if (is_answered_alone(s, item)) return 0;
   if (item.needs_lot()) return item.chosen == machine ? at_it.size() + 1 : 0;
-  if (item.generates() && item.votes.size() == 0) return s.may_be_reference(machine) ? 1 : 0;
-  const bool keep = item.votes.lacks_candidate() && !s.may_be_reference(machine) &&
-                    std::none_of(at_it.begin(), at_it.end(),
-                                 [&](const std::string& other) { return s.is_reference(other); });
-  return item.needed - (keep && item.needed > 0 ? 1 : 0);
+  return item.generates() && item.votes.size() == 0 ? 1 : item.needed;
 }
 
 bool has_place(const Situation& s, const std::string& machine, const Item& item, size_t claims) {
@@ -58,6 +54,9 @@ bool continues_at(const Situation& s, const Item& last, uint32_t position) {
 Allocator::Allocator(const Situation& s, const Pace& pace, Instant now)
     : situation_(s), pace_(pace), now_(now) {
   for (const auto& [name, machine] : s.machines.lent()) {
+    prefers_first_class_ =
+        prefers_first_class_ || (s.items.demand().redundancy() > 1 && machine.ready &&
+                                 *s.machines.class_of(name) == s.machines.first_class());
     if (!machine.last_item || !machine.ready || machine.failures > 0) continue;
     const Item& last = s.items[*machine.last_item];
     if (block_end(s.items, last) > last.position + 1) claimants_.emplace(last.block, name);
@@ -81,6 +80,7 @@ std::optional<Lease> Allocator::next_lease(const std::string& machine, Rng& rng)
     const Item& item = s.items[i];
     if (item.chosen == machine && !item.generates()) offer(item, Scope::kOwnItems, draft);
   }
+  offer_checks(draft);
   const auto found = open().lower_bound(static_cast<uint32_t>(rng.below(s.items.size())));
   const uint32_t drawn = found == open().end() ? *open().begin() : *found;
   uint32_t start = s.items.at_position(drawn).block;
@@ -101,12 +101,27 @@ std::optional<Lease> Allocator::next_lease(const std::string& machine, Rng& rng)
   return lease;
 }
 
+// A slow machine may have time for little else. One that answers alone finds the other checks on
+// its way through the job.
+void Allocator::offer_checks(LeaseDraft& draft) const {
+  const Situation& s = situation_;
+  if (s.lone_voters != LoneVoters::kTrusted) return;
+  const VoteDemand& demand = s.items.demand();
+  for (const ItemIndices* checks : {&demand.required_checks(), &demand.lone_checks()}) {
+    for (auto next = checks->begin(); next != checks->end() && !draft.is_full(); ++next) {
+      if (!s.items[*next].generates()) offer(s.items[*next], Scope::kOwnItems, draft);
+    }
+    if (s.may_answer_alone(draft.machine())) return;
+  }
+}
+
 void Allocator::offer(const Item& item, Scope scope, LeaseDraft& draft) const {
   const Situation& s = situation_;
   const std::string& machine = draft.machine();
   // After a failure it tries other items first, which shows whether it or the item is at fault.
   const bool is_retry = item.failures.contains(machine) && !s.machines.is_reliable(machine);
   if (is_retry && !item.is_probe && scope != Scope::kAnything) return;
+  if (scope == Scope::kUnclaimed && is_kept_for_first_class(item, machine)) return;
   const size_t claimed = scope == Scope::kUnclaimed ? claims(item, machine) : 0;
   if (!has_place(s, machine, item, claimed) || draft.contains(item)) return;
   if (!draft.empty() || !is_left_to_faster(item, machine)) draft.add(item);
@@ -132,6 +147,20 @@ size_t Allocator::claims(const Item& item, const std::string& except) const {
     votes += s.may_answer_alone(name) ? item.needed : 1;
   }
   return votes;
+}
+
+// The last vote on an item is better given by the first class, if no other vote is of it.
+bool Allocator::is_kept_for_first_class(const Item& item, const std::string& machine) const {
+  const Situation& s = situation_;
+  if (!prefers_first_class_) return false;
+  const std::string& first = s.machines.first_class();
+  const auto is_first = [&](const std::string& name) {
+    const std::string* its_class = s.machines.class_of(name);
+    return its_class != nullptr && *its_class == first;
+  };
+  return !is_first(machine) && pending_answers(s, item) + 1 >= item.needed &&
+         std::ranges::count(item.votes.all(), first, &Vote::numeric_class) == 0 &&
+         std::ranges::none_of(s.holders(item), is_first);
 }
 
 // Whether faster machines could give all missing votes in half the time, after their other work.
@@ -162,7 +191,7 @@ size_t machines_wanted(const Situation& s, Instant now) {
   // An open job would keep a machine that it borrowed for the copy of a young lease.
   for (const auto& [id, lease] : s.leases.all()) {
     const bool is_young = s.items.can_grow() && now - lease.granted < Lease::kExclusiveFor;
-    wanted += lease.is_copy || lease.is_spot_check || is_young ? 0 : 1;
+    wanted += lease.is_copy || is_young ? 0 : 1;
   }
   if (!s.items.can_grow()) return wanted;
   const size_t lent = s.machines.lent().size();

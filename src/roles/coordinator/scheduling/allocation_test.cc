@@ -42,18 +42,14 @@ class AllocationTest : public SituationStage {
 
 // ---- Places.
 
-TEST_F(AllocationTest, TheLastPlaceIsKeptForAMachineWhoseAnswerCanGiveTheValue) {
-  ready({"a1", "a2"});
-  ready({"b1"}, "B");
-  EXPECT_EQ(places("a1"), 2u);
-  EXPECT_EQ(places("b1"), 1u);
-  const LeaseId reference = hold("a2", {0});
-  EXPECT_EQ(places("b1"), 2u) << "somebody who can give it is at it";
-  (void)leases.end(reference);
-  hold("b1", {0});
-  EXPECT_EQ(places("b1"), 1u) << "who is at it cannot";
-  vote(0, "a2");
-  EXPECT_EQ(places("b1"), 1u) << "the value is there; one more agrees with it";
+TEST_F(AllocationTest, AnotherClassGivesTheLastVoteOnlyWhenItHasNothingElseToDo) {
+  ready({"a1", "b1"});
+  ready({"x1", "y1"}, "B");
+  ASSERT_EQ(machines.first_class(), "A");
+  for (const uint32_t i : {0u, 1u, 2u}) vote(i, "y1");
+  for (uint64_t seed = 0; seed < 20; ++seed) EXPECT_EQ(shard("x1", seed), Indices{3});
+  vote(3, "x1");
+  EXPECT_NE(shard("x1"), Indices{});
 }
 
 TEST_F(AllocationTest, WhereAVoterIsDrawnOnlyHeHasAPlace) {
@@ -76,13 +72,9 @@ class AdaptiveAllocationTest : public AllocationTest {
 
 TEST_F(AdaptiveAllocationTest, WhoMayAnswerAloneIsLeftAloneBeItACheck) {
   ready({"a1", "c1"});
-  ready({"b1"}, "B");
   trust("a1");
-  trust("b1");
   Indices all(items.size());
   for (uint32_t i = 0; i < all.size(); ++i) all[i] = i;
-  hold("b1", all);
-  EXPECT_EQ(places("c1"), 2u) << "of a class that gives no values";
   hold("a1", all);
   ASSERT_TRUE(std::any_of(items.begin(), items.end(), [](auto& item) { return item.is_check; }));
   for (uint32_t i : all) EXPECT_EQ(places("c1", i), 0u) << i;
@@ -117,14 +109,6 @@ class OneVoteAllocationTest : public AllocationTest {
  protected:
   OneVoteAllocationTest() : AllocationTest({.redundancy = 1}) {}
 };
-
-TEST_F(OneVoteAllocationTest, AReadyMachineIsKeptUntilAReferenceClassIsCommitted) {
-  set_classes({});
-  ready({"a1"});
-  EXPECT_EQ(released(), Names{});
-  set_classes({"B"});
-  EXPECT_EQ(released(), Names{"a1"});
-}
 
 class PrefixAllocationTest : public AllocationTest {
  protected:

@@ -25,7 +25,7 @@ std::string starved_machine(const Situation& s, Instant now) {
 std::string dominant_owner(const Situation& s, size_t redundancy,
                            const std::vector<std::string>& released) {
   constexpr double kMinSlowdown = 1.2;
-  if (!s.items.rules().distinct_owners || s.owners.able().size() + released.size() < 2) return "";
+  if (!s.items.has_distinct_owners() || s.owners.able().size() + released.size() < 2) return "";
   if (!s.owners.are_many() || s.items.demand().provisional() > 0) return "";
   std::map<std::string, std::pair<double, size_t>> by_owner;  // Speed and machines.
   double total = 0;

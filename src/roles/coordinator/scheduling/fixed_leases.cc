@@ -16,8 +16,7 @@ bool takes_fixed_leases(const Situation& s, const std::string& machine) {
   const bool is_llama_on_cpu = its_class != nullptr &&
                                its_class->starts_with("approximate llama.cpp ") &&
                                its_class->ends_with(" cpu");
-  return is_llama_on_cpu && s.may_be_reference(machine) &&
-         s.machines.find(machine)->failures == 0 &&
+  return is_llama_on_cpu && s.machines.find(machine)->failures == 0 &&
          s.machines.speeds.known().at(machine).batch_limit.texts() >= kMostLeaseItems &&
          demand.by_lot().empty() && demand.limited().empty() && demand.check_positions().empty();
 }

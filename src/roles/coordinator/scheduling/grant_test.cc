@@ -11,13 +11,20 @@ namespace {
 
 class GrantTest : public SituationStage {
  protected:
+  GrantTest() {
+    pb::Lend lend;
+    lend.add_loans()->set_machine(machine_id("worker"));
+    lend.mutable_loans(0)->set_owner("lab");
+    (void)machines.arrive(now, lend, effects);
+  }
+
   NamedKeys coordinator{"coordinator"}, worker{"worker"};
 };
 
 TEST_F(GrantTest, IsTheTermsSignedAndTheRequestsInTheirOrder) {
   const std::string machine = machine_id("worker");
   const Lease lease{.machine = machine, .items = {2, 3, 0}};
-  const pb::Envelope envelope = grant_of(key, {3, 7}, lease, "lab", items, coordinator);
+  const pb::Envelope envelope = grant_of(key, {3, 7}, lease, machines, items, coordinator);
   EXPECT_EQ(envelope.to().role(), pb::ROLE_WORKER);
   EXPECT_EQ(envelope.to().machine(), machine);
   const pb::Grant& grant = envelope.grant();
@@ -42,7 +49,7 @@ TEST_F(GrantTest, IsTheTermsSignedAndTheRequestsInTheirOrder) {
 
 TEST_F(GrantTest, ProvesThatItsMachineWasAskedForEachOfItsItems) {
   const Lease lease{.machine = machine_id("worker"), .items = {1, 2}};
-  const pb::Envelope envelope = grant_of(key, {3, 7}, lease, "lab", items, coordinator);
+  const pb::Envelope envelope = grant_of(key, {3, 7}, lease, machines, items, coordinator);
   Assignments assignments;
   pb::Assignment& assignment = *assignments.Add();
   assignment.set_epoch(3);

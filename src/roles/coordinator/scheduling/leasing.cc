@@ -7,7 +7,6 @@
 #include "roles/coordinator/scheduling/fixed_leases.h"
 #include "roles/coordinator/scheduling/grant.h"
 #include "roles/coordinator/scheduling/retiring.h"
-#include "roles/coordinator/scheduling/spot_checks.h"
 #include "roles/coordinator/scheduling/stragglers.h"
 #include "roles/coordinator/state/voters.h"
 #include "wire/bounds.h"
@@ -21,7 +20,6 @@ namespace {
 
 constexpr Duration kChosenFor = seconds(30);
 constexpr Duration kShortLease = seconds(2);
-constexpr size_t kCheckedTokenCost = 4;  // A draft is scored like text.
 
 // The time that a chosen voter gets beyond kChosenFor once it holds a text. Even a checker may have
 // to generate all of it.
@@ -67,13 +65,6 @@ void Leasing::grant_all(Instant now, const Situation& s, Effects& effects) {
     grant_scoring(now, s, idle, effects);
   } else {
     grant_with_texts(now, s, idle, effects);
-  }
-  for (const std::string& name : idle) {
-    if (demand.spot_checks().empty() || !leases_.of(name).empty()) continue;
-    auto check = spot_check_for(s, name, now, rng_);
-    if (!check || !can_receive(now, name, effects)) continue;
-    MUSTER_PROBE("a spare machine checks a lone answer");
-    grant(std::move(*check), effects);
   }
 }
 
@@ -267,12 +258,10 @@ void Leasing::grant(Lease granted, Effects& effects) {
   const Lease& lease = *leases_.find(id);
   if (lease.is_in_transit) transfers_.push_back(id);
   effects.note("lease " + std::to_string(id.number) + " to " + short_id(lease.machine) + ": " +
-                   describe(lease.items) + (lease.is_copy ? ", a copy" : "") +
-                   (lease.is_spot_check ? ", a spot check" : ""),
+                   describe(lease.items) + (lease.is_copy ? ", a copy" : ""),
                {.job = key_.job(), .machine = lease.machine, .lease = name_of(id)});
   effects.count(Count::What::kLeaseGranted);
-  const std::string& owner = *machines_.owner(lease.machine);
-  pb::Envelope envelope = grant_of(key_, id, lease, owner, items_, keys_);
+  pb::Envelope envelope = grant_of(key_, id, lease, machines_, items_, keys_);
   envelope.mutable_grant()->set_batch_key(batch_key(run_secret_, lease.machine));
   effects.send.push_back({std::move(envelope)});
   effects.wake_by(lease.deadline);

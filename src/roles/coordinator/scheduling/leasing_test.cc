@@ -101,12 +101,6 @@ TEST_F(LargeLeasingTest, FewGrantsAreInTransitAndSlowOnesHoldUpNoOthers) {
   EXPECT_EQ(grant().size(), 3u);
 }
 
-TEST_F(LeasingTest, MachinesWorkBeforeAClassGivesValues) {
-  ready({"a1"});
-  set_classes({});
-  EXPECT_EQ(grant().size(), 1u);
-}
-
 TEST_F(LeasingTest, LooksAgainWhenSomethingHasChanged) {
   EXPECT_TRUE(grant().empty());
   EXPECT_FALSE(leasing.has_changed());

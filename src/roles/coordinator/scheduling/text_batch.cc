@@ -151,19 +151,31 @@ void share_checks(std::vector<Sharer> sharers, size_t open_checks) {
   }
 }
 
+// The generator decides a text, so other classes only check while such a machine can take the
+// texts.
+bool is_established_generator(const Situation& s, const std::string& machine) {
+  const std::set<uint32_t>& open = s.items.demand().text_positions();
+  return s.machines.may_work(machine) && s.machines.is_reliable(machine) &&
+         s.machines.is_established(*s.machines.class_of(machine)) &&
+         (open.empty() || !s.items.at_position(*open.begin()).votes.has(machine));
+}
+
 // Machines that are still loading the model get a share of the texts. Otherwise the first to be
 // ready would take all those of a small job. No request of an open job waits for a load.
 void set_shares(const Situation& s, Instant now, TextBatches& batches) {
   size_t largest = 1;
   for (const auto& [name, batch] : batches)
     largest = std::max(largest, batch.capacity / batch.engines);
+  const bool has_established = std::ranges::any_of(batches, [&](const auto& entry) {
+    return !entry.second.is_overdue && is_established_generator(s, entry.first);
+  });
   std::vector<Sharer> generators, checkers;
   for (auto& [name, batch] : batches) {
     if (s.machines.is_ready_soon(name, now) && !s.items.can_grow())
       generators.push_back({&batch, static_cast<double>(largest)});
     if (!s.machines.may_work(name) || batch.is_overdue) continue;
     checkers.push_back({&batch});
-    if (s.may_be_reference(name))
+    if (!has_established || s.machines.is_established(*s.machines.class_of(name)))
       generators.push_back({&batch, static_cast<double>(batch.capacity)});
   }
   share_texts(std::move(generators), s.items.demand().open_texts());

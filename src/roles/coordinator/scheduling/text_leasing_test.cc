@@ -262,7 +262,7 @@ TEST_F(FewTextsTest, AMachineThatIsLoadingKeepsItsShare) {
   EXPECT_EQ(held("a1").size(), 50U);
 }
 
-TEST_F(FewTextsTest, WaitingTextsMoveAndTheirLateAnswersAreIgnored) {
+TEST_F(FewTextsTest, WaitingTextsMoveAndTheirFormerHoldersAnswerIsLate) {
   join("a1", 80);
   grant();
   const Indices before = held("a1");
@@ -275,7 +275,7 @@ TEST_F(FewTextsTest, WaitingTextsMoveAndTheirLateAnswersAreIgnored) {
   EXPECT_THAT(withdrawn_items(), testing::UnorderedElementsAreArray(moved));
   EXPECT_THAT(moved, testing::IsSubsetOf(before.begin() + kMostLeaseItems, before.end()));
   reply("a1", moved[0]);
-  EXPECT_EQ(items[moved[0]].votes.size(), 0U);
+  EXPECT_EQ(items[moved[0]].needed, 2U);
 }
 
 TEST_F(FewTextsTest, OnlyAProvenMachineCopiesAYoungLease) {
@@ -430,9 +430,9 @@ TEST_F(OpenTextLeasingTest, NoTextWaitsForAMachineThatLoadsOrPauses) {
 TEST_F(OpenTextLeasingTest, WaitsForNothingBeforeTheNextGrant) {
   join("a1", 16);
   append(1);
-  EXPECT_EQ(waiting_reason(situation(), false, false).text, "");
+  EXPECT_EQ(waiting_reason(situation(), false).text, "");
   machines.back_off(now, "a1");
-  EXPECT_THAT(waiting_reason(situation(), false, false).text, testing::HasSubstr("pausing"));
+  EXPECT_THAT(waiting_reason(situation(), false).text, testing::HasSubstr("pausing"));
 }
 
 TEST_F(OpenTextLeasingTest, TurnsFollowTheirParentUntilItsMachineIsFull) {

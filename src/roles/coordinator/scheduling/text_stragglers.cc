@@ -74,7 +74,10 @@ bool TextStragglers::is_late_for(const std::string& machine, const Lease& lease,
   // A machine that answers one text now and then is never overdue.
   constexpr double kMaxGenerations = 4;
   const TextBatch& copier = batches_.at(machine);
-  const double patience = kMaxGenerations * copier.seconds_per_token * lease.max_tokens;
+  double patience = kMaxGenerations * copier.seconds_per_token * lease.max_tokens;
+  // If one machine has taken all texts, the others are only measured by copying one.
+  constexpr double kUnmeasuredPatienceS = 300;
+  if (patience == 0 && holder.texts > 1) patience = kUnmeasuredPatienceS;
   const bool is_old = !is_exclusive && patience > 0 && to_seconds(now_ - lease.granted) > patience;
   if (is_old && idle_.contains(machine)) return true;
   if (!would_overtake(copier, holder, lease) && !may_be_much_slower(machine, lease)) return false;

@@ -29,8 +29,6 @@ WaitReason waiting_for_the_model(const Situation& s) {
   }
   if (!all_ready && !unable.empty()) return {unable, Cause::kMachineUnable};
   if (!all_ready) return {"machines are loading the model" + preparing, Cause::kLoadingModel};
-  if (s.items.rules().classes.empty())
-    return {"choosing the reference class", Cause::kChoosingClass};
   if (has_failed) return {"machines are pausing after a failed attempt", Cause::kBetweenLeases};
   const bool has_taker = std::ranges::any_of(
       s.machines.lent(), [&](const auto& entry) { return is_useful(s, entry.first); });
@@ -86,12 +84,28 @@ bool awaits_queued_voter(const Situation& s) {
 
 // An open job has no lease between any two requests, and a report may precede the next grant.
 bool is_between_leases(const Situation& s) {
-  if (s.items.rules().classes.empty()) return false;
+  if (!s.machines.any_was_ready()) return false;
   return s.items.demand().wanting().empty() ||
          std::ranges::any_of(s.machines.lent(), [&](const auto& entry) {
            return s.machines.may_work(entry.first) && entry.second.failures == 0 &&
                   is_useful(s, entry.first);
          });
+}
+
+// Empty while a machine of the job can add a vote, or an item has no answer at all.
+std::set<std::string> machines_in_dispute(const Situation& s) {
+  std::set<std::string> machines;
+  const auto can_vote = [&](const auto& entry) {
+    return s.machines.may_serve(entry.first) && is_useful(s, entry.first);
+  };
+  if (s.items.contradictions().empty() || !s.leases.empty() || !s.machines.any_was_ready() ||
+      s.items.demand().unanswered() > 0 || std::ranges::any_of(s.machines.lent(), can_vote))
+    return machines;
+  for (const auto& [machine, indices] : s.items.contradictions()) {
+    if (std::ranges::any_of(indices, [&](uint32_t i) { return s.items[i].is_open(); }))
+      machines.insert(machine);
+  }
+  return machines;
 }
 
 }  // namespace
@@ -132,16 +146,37 @@ const Error* nobody_has_the_model(const Situation& s) {
   return missing != nullptr ? missing : cannot;
 }
 
+std::set<std::string> parties_to(const Item& item) {
+  const Ballot& ballot = item.votes.ballot();
+  std::set<std::string> machines = ballot.objectors;
+  for (const Vote& vote : ballot.votes) machines.insert(vote.machine);
+  std::erase_if(machines, [&](const std::string& machine) {
+    return machine.empty() || ballot.distrusted.contains(machine);
+  });
+  return machines;
+}
+
+std::string describe_dispute(const std::set<std::string>& machines) {
+  return "the answers of " + short_ids(machines) + " do not agree" +
+         (machines.size() < 2 ? " with an earlier one" : "");
+}
+
+WaitReason votes_differ(const std::set<std::string>& machines) {
+  return {describe_dispute(machines) + "; " + std::string(kRemedyOfDispute), Cause::kVotesDiffer};
+}
+
 WaitReason too_few_voters(bool has_queued_workers) {
   return has_queued_workers ? WaitReason{kQueuedVoters}
                             : WaitReason{kTooFewVoters, Cause::kTooFewVoters};
 }
 
-WaitReason waiting_reason(const Situation& s, bool class_is_lost, bool stuck) {
+WaitReason waiting_reason(const Situation& s, bool stuck) {
   const bool is_idle = s.items.can_grow() && s.items.progress().open() == 0;
   if (is_idle && (s.items.size() > 0 || s.machines.any_was_ready())) return {};
   const auto& lent = s.machines.lent();
   const auto& backoffs = s.machines.backoffs().all();
+  if (const auto machines = machines_in_dispute(s); !machines.empty())
+    return votes_differ(machines);
   if (lent.empty() && !s.machines.supply.nobody_can().empty())
     return {s.machines.supply.nobody_can(), Cause::kNoSuitableMachine};
   if (lent.empty() && !backoffs.empty()) {
@@ -154,10 +189,6 @@ WaitReason waiting_reason(const Situation& s, bool class_is_lost, bool stuck) {
   if (lent.empty() && stuck && only_lacks_further_votes(s))
     return {kTooFewVoters, Cause::kTooFewVoters};
   if (lent.empty()) return {waiting_for_a_machine(s.machines.supply), Cause::kNoFreeMachine};
-  if (class_is_lost) {
-    return {"waiting for a machine of class " + s.items.rules().classes.back() +
-            ", which is the reference class"};
-  }
   if (!s.leases.empty() || (s.items.can_grow() && !is_idle && is_between_leases(s))) return {};
   const bool some_cannot = std::any_of(
       lent.begin(), lent.end(), [](const auto& entry) { return !entry.second.unable.empty(); });

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <set>
 #include <string>
+#include <string_view>
 
 #include "base/cause.h"
 #include "base/result.h"
@@ -26,10 +28,19 @@ bool is_stuck(const Situation& situation, Instant now);
 // answered, or there is hope.
 const Error* nobody_has_the_model(const Situation& situation);
 
+// The machines whose votes on the item count, or have counted.
+std::set<std::string> parties_to(const Item& item);
+std::string describe_dispute(const std::set<std::string>& machines);
+constexpr std::string_view kRemedyOfDispute =
+    "add a machine to decide, or quarantine the faulty one ('muster machine quarantine'), or start "
+    "again with --force";
+// The reason while items wait because of these machines' votes.
+WaitReason votes_differ(const std::set<std::string>& machines);
+
 // The reason during a quorum wait.
 WaitReason too_few_voters(bool has_queued_workers);
 
 // What a running job waits for, for a person; empty: for nothing, somebody is at work.
-WaitReason waiting_reason(const Situation& situation, bool class_is_lost, bool stuck);
+WaitReason waiting_reason(const Situation& situation, bool stuck);
 
 }  // namespace muster::roles::coordinator

@@ -10,9 +10,7 @@ class WaitingTest : public SituationStage {
   WaitingTest() : SituationStage({.items = 2}) {}
 
   bool is_stuck() { return coordinator::is_stuck(situation(), now); }
-  std::string reason(bool class_is_lost = false) {
-    return waiting_reason(situation(), class_is_lost, is_stuck()).text;
-  }
+  std::string reason() { return waiting_reason(situation(), is_stuck()).text; }
   // It has said so, so many times.
   void says(const std::string& name, Code code, const std::string& message, int times = 1) {
     arrive({name});
@@ -143,24 +141,28 @@ TEST_F(WaitingTest, ForAMachineThatAnotherJobWillReturn) {
     pb::Lend lend;
     lend.set_free_within_s(time_s);
     (void)machines.supply.hear(lend);
-    EXPECT_EQ(reason(true),
+    EXPECT_EQ(reason(),
               std::string("no machine is free to compute; another job should return one within ") +
                   shown);
   }
 }
 
 TEST_F(WaitingTest, ForAMachine) {
-  EXPECT_EQ(reason(true), "no machine is free to compute");
+  EXPECT_EQ(reason(), "no machine is free to compute");
   says("a1234567890", Code::kNotFound, "not here");
   machines.leave("a1234567890");
-  EXPECT_EQ(reason(true), "machine a1234567: not here; it will be retried later");
+  EXPECT_EQ(reason(), "machine a1234567: not here; it will be retried later");
 }
 
-TEST_F(WaitingTest, ForAMachineOfTheClassThatGivesTheValues) {
-  set_classes({"A", "B"});
-  ready({"c1"}, "C");
+TEST_F(WaitingTest, ForAMachineThatEndsADispute) {
+  ready({"a1", "b1"});
+  votes(1, {"a1", "b1"});
+  vote(0, "a1");
+  vote(0, "b1", -9);
+  EXPECT_EQ(reason(), "the answers of a1, b1 do not agree; " + std::string(kRemedyOfDispute));
+  ready({"c1"});
   hold("c1", {0});
-  EXPECT_EQ(reason(true), "waiting for a machine of class B, which is the reference class");
+  EXPECT_EQ(reason(), "");
 }
 
 TEST_F(WaitingTest, ForTheModel) {
@@ -212,8 +214,8 @@ TEST_F(QueuedVoterTest, AnAnsweredItemWaitsForAnHour) {
   EXPECT_TRUE(coordinator::is_stuck(situation(), now));
   owners.set_queued_workers(true);
   EXPECT_FALSE(coordinator::is_stuck(situation(), now + seconds(3599)));
-  EXPECT_TRUE(coordinator::waiting_reason(situation(), false, false)
-                  .text.starts_with("waiting up to 1 hour"));
+  EXPECT_TRUE(
+      coordinator::waiting_reason(situation(), false).text.starts_with("waiting up to 1 hour"));
   EXPECT_TRUE(coordinator::is_stuck(situation(), now + seconds(3600)));
 }
 

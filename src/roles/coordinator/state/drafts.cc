@@ -1,78 +1,46 @@
 #include "roles/coordinator/state/drafts.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "wire/generation_limits.h"
 
 namespace muster::roles::coordinator {
-namespace {
 
-bool has_text(const Item& item, uint64_t text) {
-  const auto& votes = item.votes.all();
-  return std::any_of(votes.begin(), votes.end(), [&](const Vote& v) { return v.text == text; });
-}
-
-}  // namespace
-
-uint64_t tokens_hash(const pb::Response& response) {
-  pb::Draft draft;
-  *draft.mutable_token_ids() = response.token_ids();
-  const Digest digest = sha256(draft.SerializeAsString());
-  uint64_t hash = 0;
-  for (const char byte : digest.view().substr(0, sizeof hash)) {
-    hash = hash << 8 | static_cast<unsigned char>(byte);
+std::vector<const Vote*> drafts_for(const std::string& machine, const Item& item) {
+  std::vector<const Vote*> others, drafts;
+  for (const Vote& vote : item.votes.all()) {
+    if (vote.machine != machine) others.push_back(&vote);
   }
-  return hash;
-}
-
-std::vector<const Vote*> drafts_of(const Item& item) {
-  const auto& votes = item.votes.all();
-  std::vector<const Vote*> drafts;
-  for (const Vote& vote : votes) {
-    const bool is_repeat = std::any_of(votes.begin(), votes.end(), [&](const Vote& other) {
-      return other.text == vote.text && other.arrival < vote.arrival;
-    });
-    if (!is_repeat) drafts.push_back(&vote);
+  std::ranges::sort(others, [](const Vote* a, const Vote* b) { return a->precedes(*b); });
+  for (const Vote* vote : others) {
+    if (std::ranges::count(drafts, vote->text, &Vote::text) == 0) drafts.push_back(vote);
   }
-  std::sort(drafts.begin(), drafts.end(),
-            [](const Vote* a, const Vote* b) { return a->arrival < b->arrival; });
   return drafts;
 }
 
-void describe_generation(const Item& item, const pb::GrantTerms& terms, Vote& vote) {
-  vote.text = tokens_hash(vote.responses.whole().front());
+void describe_generation(const Item& item, uint64_t epoch, const pb::GrantTerms& terms,
+                         Vote& vote) {
+  vote.text = text_of(vote);
+  vote.turn = {epoch, terms.lease()};
   for (const pb::GrantedDrafts& granted : terms.drafts()) {
     if (granted.item() != item.index()) continue;
     vote.drafts.assign(granted.hashes().begin(), granted.hashes().end());
   }
 }
 
-bool missed_a_draft(const Item& item, const Vote& vote) {
-  if (has_text(item, vote.text)) return false;
-  const auto& votes = item.votes.all();
-  return std::any_of(votes.begin(), votes.end(),
-                     [&](const Vote& earlier) { return !vote.rejected(earlier.text); });
-}
-
-std::vector<std::string> repaired_voters(const Item& item, const Vote& vote) {
-  if (item.is_settled() || vote.is_late || has_text(item, vote.text)) return {};
-  if (item.repairs >= TextCheck::kMaxRepairs) return {};
-  std::vector<std::string> machines;
-  for (const Vote& earlier : item.votes.all()) {
-    if (earlier.machine != vote.machine && vote.rejected(earlier.text) &&
-        !vote.refuted(earlier.text) && is_same_model(vote, earlier)) {
-      machines.push_back(earlier.machine);
-    }
-  }
-  return machines;
-}
-
 std::vector<std::string> voters_to_ask_again(const Item& item) {
-  if (!item.generates() || !item.votes.disputed() || item.repairs >= TextCheck::kMaxRepairs)
+  const std::span<const Vote> votes = item.votes.all();
+  const auto is_further = [&](const Vote& vote) {
+    return !vote.is_reused && std::ranges::count(votes, vote.digest, &Vote::digest) == 0;
+  };
+  const auto further = std::ranges::count_if(item.votes.ballot().votes, is_further);
+  if (!item.generates() || !item.votes.disputed() || item.votes.has_asked_again() ||
+      std::cmp_greater_equal(further, TextCheck::kMaxRepairs))
     return {};
-  const Vote& latest = *drafts_of(item).back();
+  const Vote& latest = *drafts_for("", item).back();
   std::vector<std::string> machines;
-  for (const Vote& vote : item.votes.all()) {
+  for (const Vote& vote : votes) {
     if (!is_same_model(vote, latest) || vote.refuted(latest.text)) return {};
     if (vote.text != latest.text) machines.push_back(vote.machine);
   }

@@ -7,7 +7,6 @@
 #include "roles/coordinator/results/item_result.h"
 #include "roles/coordinator/results/model_note.h"
 #include "roles/coordinator/settling.h"
-#include "roles/coordinator/state/judging.h"
 #include "roles/coordinator/state/situation_stage.h"
 #include "wire/records/no_keys.h"
 #include "wire/segments.h"
@@ -69,7 +68,7 @@ class DraftsTest : public SituationStage {
     return drafts;
   }
   bool reply(const std::string& machine, const pb::Response& response) {
-    OpenedRecord opened{sha256(machine), machine, {}};
+    OpenedRecord opened{sha256(std::to_string(++replies)), machine, {}};
     opened.record.set_epoch(key.epoch());
     pb::Answer& its = *opened.record.mutable_answer();
     its.set_item(grants.at(machine).items(0).item());
@@ -92,14 +91,16 @@ class DraftsTest : public SituationStage {
   [[nodiscard]] MachineNames charged() const {
     EXPECT_TRUE(items[0].is_settled());
     MachineNames names;
-    for (const Vote& one : items[0].votes.all()) {
-      if (judgement_of(items[0], one).is_outvoted) names.insert(one.machine);
+    const Decision decision = items[0].decision();
+    for (const Vote* one : decision.standing) {
+      if (decision.judge(*one).is_outvoted) names.insert(one->machine);
     }
     EXPECT_EQ(standings.has_open_charges(), !names.empty());
     return names;
   }
 
   double tolerance = 0;
+  int replies = 0;
   NoKeys keys;
   Rng rng{1};
   Journal journal{key, keys};
@@ -111,10 +112,9 @@ class DraftsTest : public SituationStage {
   std::map<std::string, pb::Grant> grants;  // The latest of each machine.
 };
 
-TEST_F(DraftsTest, OneReferenceMachineGeneratesAndAnotherChecks) {
-  ready({"x1"}, "B");
-  EXPECT_EQ(grant(), MachineNames{});
+TEST_F(DraftsTest, OneMachineGeneratesAndAnotherChecks) {
   ask("a1");
+  ready({"x1"}, "B");
   EXPECT_EQ(drafts_for("a1"), Drafts{});
   ready({"b1"});
   EXPECT_EQ(grant(), MachineNames{});
@@ -124,6 +124,25 @@ TEST_F(DraftsTest, OneReferenceMachineGeneratesAndAnotherChecks) {
   EXPECT_EQ(drafts_for("x1"), (Drafts{{1, 2}}));
   reply("x1", generated({1, 2}, -3.0001, false));
   EXPECT_EQ(charged(), MachineNames{});
+}
+
+TEST_F(DraftsTest, ATextOfAnInventedClassIsCheckedLikeOneOfTheCheckersOwn) {
+  ready({"x1"}, "invented");
+  ASSERT_EQ(grant(), MachineNames{"x1"});
+  reply("x1", generated({1, 3}));
+  ready({"a1", "b1"});
+  const std::string checker = *grant().begin();
+  EXPECT_EQ(grants[checker].items(0).drafts(0).numeric_class(), "A");
+}
+
+TEST_F(DraftsTest, ATextOfAnEstablishedClassKeepsItsClass) {
+  ready({"x1", "y1"}, "B");
+  const std::string generator = *grant().begin();
+  reply(generator, generated({1, 3}));
+  for (const char* machine : {"x1", "y1"}) machines.leave(machine);
+  ready({"a1", "b1"});
+  const std::string checker = *grant().begin();
+  EXPECT_EQ(grants[checker].items(0).drafts(0).numeric_class(), "B");
 }
 
 TEST_F(DraftsTest, AWrongFirstTextIsCharged) {
@@ -188,7 +207,7 @@ TEST_F(DraftsTest, AnIndependentTextAfterSettlingIsNotCharged) {
   ask_and_reply("b1", generated({1, 2}));
   ask_and_reply("c1", generated({1, 2}));
   reply("a1", generated({1, 3}));
-  EXPECT_EQ(items[0].votes.size(), 3u);
+  EXPECT_EQ(items[0].votes.ballot().votes.size(), 3u);
   EXPECT_EQ(charged(), MachineNames{});
 }
 
@@ -236,7 +255,7 @@ TEST_F(DraftsTest, SpeedIsMeasuredByTheWorkThatWasDone) {
   EXPECT_EQ(machines.speeds.of("b1").bytes_per_second, 100 + 2 * 4);
 }
 
-TEST_F(DraftsTest, AReusedItemIsNotLeasedAndIgnoresAnswers) {
+TEST_F(DraftsTest, AReusedItemIsNotLeasedAndKeepsItsValue) {
   ask("a1");
   Vote value;
   value.responses = {generated({1})};
@@ -244,7 +263,7 @@ TEST_F(DraftsTest, AReusedItemIsNotLeasedAndIgnoresAnswers) {
   EXPECT_EQ(items.progress().acknowledged(), 1u);
   EXPECT_TRUE(reply("a1", generated({1}, -9)));
   EXPECT_FALSE(standings.has_judged(0, "a1"));
-  EXPECT_EQ(items[0].votes.size(), 0u);
+  EXPECT_EQ(items[0].value.responses.front().loglikelihood(), -3);
   EXPECT_EQ(grant(), MachineNames{});
   EXPECT_TRUE(leases.empty());
 }
@@ -269,7 +288,7 @@ TEST_F(DraftsTest, TheFirstVoterChecksARepairOfItsText) {
   ready({"c1", "d1", "e1", "f1", "g1"});
   ASSERT_EQ(grant(), MachineNames{"a1"});
   EXPECT_EQ(drafts_for("a1"), (Drafts{{1, 2}}));
-  EXPECT_TRUE(items[0].needs_all_votes());
+  EXPECT_TRUE(items[0].needs_lot());
   reply("a1", generated({1, 2}));
   EXPECT_EQ(charged(), MachineNames{});
 }
@@ -401,8 +420,7 @@ class OneLongTextTest : public DraftsTest {
   }
 
   const pb::Response full_segment = with_logprobs(kSegmentTokens, -1, true);
-  ReferenceClasses classes{key};
-  Failing failing{setting.redundancy, kWait, situation(), settling, classes};
+  Failing failing{setting.redundancy, kWait, situation(), settling};
 };
 
 TEST_F(OneLongTextTest, WithoutAThirdMachineTheGeneratorChecksTheOtherText) {
@@ -435,12 +453,18 @@ TEST_F(DraftsTest, ALateAnswerSettlesNothingWhileAnotherMachineCanVote) {
   EXPECT_FALSE(items[0].is_settled());
 }
 
-TEST_F(DraftsTest, ARecalledAnswerCountsOnlyIfItContradictsAVote) {
+TEST_F(DraftsTest, ARecalledAnswerSettlesNothing) {
   ask_and_reply("a1", generated({1, 2}));
   ask("b1");
   leasing.recall_item(items[0], effects);
   reply("b1", generated({1, 2}));
-  EXPECT_EQ(items[0].votes.size(), 1u);
+  EXPECT_FALSE(items[0].is_settled());
+}
+
+TEST_F(DraftsTest, ARecalledAnswerStillContradictsAVote) {
+  ask_and_reply("a1", generated({1, 2}));
+  ask("b1");
+  leasing.recall_item(items[0], effects);
   reply("b1", generated({1, 2}, -900));
   EXPECT_TRUE(items[0].votes.disputed());
 }
@@ -503,6 +527,42 @@ TEST_F(OneLongTextTest, ALoneWorkerWaitsOnceUntilAnotherHasVoted) {
   EXPECT_FALSE(items[3].is_settled());
 }
 
+// The only vote on the first of two segments is contradicted when the text is whole.
+class ContradictedSegmentTest : public OneLongTextTest {
+ protected:
+  ContradictedSegmentTest() {
+    ask("x1");
+    leasing.close(lease_of("x1"));
+    machines.leave("x1");
+    ask_and_reply("a1", full_segment);
+    wait(kWait);
+    ask_and_reply("a1", with_logprobs(4, -1));
+    wait({});
+    for (const uint32_t index : {0u, 1u}) items.acknowledge(index);
+    EXPECT_EQ(items.progress().acknowledged(), 1u);
+    reply("x1", with_logprobs(kSegmentTokens, -9, true));
+    settling.reopen_contradicted(now, effects);
+    settling.continue_texts(now, effects);
+    EXPECT_EQ(items.progress().open(), 1u);
+  }
+};
+
+TEST_F(ContradictedSegmentTest, AThirdVoteConfirmsItAndTheLaterSegmentStays) {
+  ask_and_reply("b1", full_segment);
+  settling.continue_texts(now, effects);
+  items.acknowledge(0);
+  EXPECT_EQ(items.progress().acknowledged(), 1u);
+  EXPECT_EQ(items.outcome(0).value.responses.front().tokens(), kSegmentTokens + 4);
+  EXPECT_EQ(grant(), MachineNames{});
+}
+
+TEST_F(ContradictedSegmentTest, OtherTokensDropTheLaterSegment) {
+  for (const char* machine : {"b1", "c1"}) ask_and_reply(machine, generated({1, 2}));
+  settling.continue_texts(now, effects);
+  EXPECT_EQ(items.outcome(0).value.responses.front().tokens(), 2u);
+  EXPECT_FALSE(items.has(1));
+}
+
 TEST_F(OneLongTextTest, AStalledTextIsCopiedAndTheLoserChecksAtOnce) {
   ask("a1");
   ready({"b1"});
@@ -555,6 +615,21 @@ TEST_F(CopiedBatchTest, AFasterMachineCopiesItAndTheOtherTextsContinue) {
   ASSERT_EQ(grant(), MachineNames{"b1"});
   reply("b1", generated({1, 2}));
   EXPECT_NE(leases.find(lease_of("a1")), nullptr);
+}
+
+class UnmeasuredBatchTest : public DraftsTest {
+ protected:
+  UnmeasuredBatchTest() : DraftsTest(2, 32'768, 4) {}
+};
+
+TEST_F(UnmeasuredBatchTest, AnIdleMachineCopiesFromOneThatHoldsAllTextsAndAnswersNone) {
+  ask("a1");
+  ASSERT_EQ(leases.texts_of("a1"), 4u);
+  ready({"b1"});
+  work_for("a1", seconds(299));
+  EXPECT_EQ(grant(), MachineNames{});
+  work_for("a1", seconds(150));
+  EXPECT_EQ(grant(), MachineNames{"b1"});
 }
 
 class ThreeVotesDraftsTest : public DraftsTest {

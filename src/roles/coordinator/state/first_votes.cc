@@ -3,8 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
-#include "roles/coordinator/state/drafts.h"
-#include "roles/coordinator/state/judging.h"
+#include "roles/coordinator/voting/judging.h"
 #include "roles/open_votes.h"
 #include "roles/stored_answers.h"
 #include "wire/generation_limits.h"
@@ -118,6 +117,24 @@ Vote restored_vote(const pb::StoredVote& stored, std::vector<pb::Response> respo
   return vote;
 }
 
+// A message has no room for every vote that a long dispute can bring. The oldest votes that no
+// longer stand are then left to their records.
+std::vector<const Vote*> votes_to_store(const Item& item) {
+  constexpr size_t kMaxVotes = ItemVotes::kMaxVoters;
+  std::vector<const Vote*> votes;
+  for (const Vote& vote : item.votes.ballot().votes) {
+    // More room would give another text.
+    const bool is_cut = wire::is_cut_by_cache(vote.responses.front());
+    if (!is_cut && !item.votes.ballot().distrusted.contains(vote.machine)) votes.push_back(&vote);
+  }
+  std::ranges::sort(votes, [](const Vote* a, const Vote* b) { return a->precedes(*b); });
+  while (votes.size() > kMaxVotes) {
+    votes.erase(std::ranges::find_if(
+        votes, [&](const Vote* vote) { return item.votes.find(vote->machine) != vote; }));
+  }
+  return votes;
+}
+
 }  // namespace
 
 void describe_first_votes(const Item& item, pb::ItemResult& result) {
@@ -125,8 +142,9 @@ void describe_first_votes(const Item& item, pb::ItemResult& result) {
   constexpr size_t kMaxReplacedBytes = 256;
   if (item.votes_at_settling != 1) return;
   for (const Item* part : item.parts()) {
-    const auto vote = std::ranges::find(part->votes.all(), part->value.digest, &Vote::digest);
-    if (vote == part->votes.all().end()) return;  // The answers to an adopted item may be lost.
+    const std::vector<Vote>& votes = part->votes.ballot().votes;
+    const auto vote = std::ranges::find(votes, part->value.digest, &Vote::digest);
+    if (vote == votes.end()) return;  // The answers to an adopted item may be lost.
     pb::FirstVote first;
     add_voter(*vote, first);
     if (item.generates())
@@ -141,14 +159,8 @@ pb::OpenVotes stored_votes(const Item& item) {
   part.set_request_digest(std::string(item.facts->digest.view()));
   part.set_segment(item.segment);
   part.set_segment_digest(item.digest());
-  part.set_is_disputed(item.votes.disputed());
-  std::vector<const Vote*> votes;
-  for (const Vote& vote : item.votes.all()) {
-    // More room would give another text.
-    if (!wire::is_cut_by_cache(vote.responses.front())) votes.push_back(&vote);
-  }
-  std::ranges::sort(votes, {}, &Vote::arrival);
-  for (const Vote* vote : votes) {
+  part.set_is_disputed(item.is_contested());
+  for (const Vote* vote : votes_to_store(item)) {
     pb::StoredVote& stored = *part.add_votes();
     stored.set_machine(vote->machine);
     stored.set_owner(vote->owner);
@@ -157,7 +169,7 @@ pb::OpenVotes stored_votes(const Item& item) {
     stored.set_model_digest(vote->model_digest);
     stored.set_tolerance(vote->tolerance);
     stored.mutable_drafts()->Add(vote->drafts.begin(), vote->drafts.end());
-    stored.set_late(vote->is_late);
+    stored.set_late(item.is_late(*vote));
     stored.set_reused(vote->is_reused);
     stored.set_has_shared_numbers(vote->has_shared_numbers);
     set_responses(vote->responses.whole(), stored, part);
@@ -171,8 +183,6 @@ std::vector<Vote> FirstVotes::find(const Item& item, size_t job_items) const {
   const pb::ItemResult result = ReusableAnswers(found->second).take().value().result;
   if (result.request_digest() != item.facts->digest.view()) return {};
   const pb::OpenVotes part = part_of(result, item);
-  // One of two different votes must not settle the item, and no further machine would be asked.
-  if (part.is_disputed() && wanted_ == 1) return {};
 
   std::vector<Vote> votes;
   for (const pb::StoredVote& stored : part.votes()) {
@@ -182,8 +192,7 @@ std::vector<Vote> FirstVotes::find(const Item& item, size_t job_items) const {
     if (item.generates() && responses.front().logprobs().empty()) continue;
     Vote vote = restored_vote(stored, std::move(responses), item);
     vote.is_reused |= !is_own_answer(result);
-    // It would settle nothing, and only keep its machine from voting in this run.
-    if (vote.is_reused && vote.is_late && !part.is_disputed()) continue;
+    if (item.generates()) vote.turn = {0, votes.size()};
     votes.push_back(std::move(vote));
   }
   return votes;

@@ -19,21 +19,17 @@ pb::OpenVotes stored_votes(const Item& part);
 
 class FirstVotes {
  public:
-  // `wanted` is the job's redundancy.
-  explicit FirstVotes(size_t wanted) : wanted_(wanted) {}
-
-  // A job that wants one vote reuses a settled answer as it is, so it adds only open ones.
-  void add(const ReusableAnswers& answers) {
-    answers_.merge(answers.with_first_votes(wanted_ == 1));
+  // `only_open` leaves out settled answers, which a job with one vote reuses as they are.
+  void add(const ReusableAnswers& answers, bool only_open) {
+    answers_.merge(answers.with_first_votes(only_open));
   }
 
-  // The stored votes on an open item or segment, in a job of `job_items`, in order of arrival.
+  // The stored votes on an open item or segment, in a job of `job_items`, the earliest first.
   // There are none once the text has parted from the earlier one. It parses the whole stored
   // answer.
   [[nodiscard]] std::vector<Vote> find(const Item& item, size_t job_items) const;
 
  private:
-  size_t wanted_;
   std::map<uint32_t, ReusableAnswers> answers_;
 };
 

@@ -22,17 +22,11 @@ bool Item::continues() const {
   return generates() && std::ranges::any_of(votes.all(), has_more);
 }
 
-const Vote* Item::first_answer(const VotingRules& rules) const {
-  if (continued_text) {
-    const auto found = std::ranges::find(votes.all(), *continued_text, &Vote::text);
-    return found == votes.all().end() ? nullptr : &*found;
-  }
-  if (const auto candidate = votes.settled_by(1, rules)) return candidate->front();
-  return votes.size() == 0 ? nullptr : &*std::ranges::min_element(votes.all(), {}, &Vote::arrival);
-}
-
-bool Item::awaits_recheck() const {
-  return !std::ranges::all_of(repaired, [this](const auto& machine) { return votes.has(machine); });
+const Vote* Item::first_answer() const {
+  if (!continued_text) return votes.leading();
+  const std::span<const Vote> standing = votes.all();
+  const auto found = std::ranges::find(standing, *continued_text, &Vote::text);
+  return found == standing.end() ? nullptr : &*found;
 }
 
 std::set<std::string> Item::excluded() const {

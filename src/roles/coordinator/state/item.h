@@ -9,10 +9,12 @@
 
 #include "base/time.h"
 #include "eval/item_list.h"
-#include "roles/coordinator/voting/votes.h"
+#include "roles/coordinator/voting/item_votes.h"
 #include "wire/job_limits.h"
 
 namespace muster::roles::coordinator {
+
+constexpr size_t kCheckedTokenCost = 4;  // As in Item::bytes. A draft is scored like text.
 
 using ItemIndices = std::set<uint32_t>;
 
@@ -37,25 +39,29 @@ struct Item {
   // Its next voter is drawn by lot: some answers do not agree, an attempt has failed, a text was
   // repaired, or it is a probe.
   [[nodiscard]] bool needs_lot() const {
-    return votes.disputed() || !failures.empty() || repairs > 0 || is_probe;
+    return is_contested() || !failures.empty() || votes.count().was_repaired || is_probe;
   }
-  // No machine may answer it alone.
-  [[nodiscard]] bool needs_all_votes() const { return votes.disputed() || repairs > 0; }
+  [[nodiscard]] bool is_contested() const {
+    return votes.disputed() || votes.count().is_contradicted;
+  }
+  // A reused value may be a whole text, whose votes are on its first segment.
+  [[nodiscard]] Settlement settlement() const {
+    return is_settled() && !is_reused ? Settlement{&value, votes_at_settling} : Settlement();
+  }
+  // Of a settled item, whose rules no longer matter. It refers to the item.
+  [[nodiscard]] Decision decision() const {
+    return decide(votes.ballot(), {.counts_late = counts_late}, settlement());
+  }
+  [[nodiscard]] bool is_late(const Vote& vote) const { return vote.is_late && !counts_late; }
   // Some vote on it is a segment that another follows.
   [[nodiscard]] bool continues() const;
   // It is open, and has no answer, or only the beginning of a text that nothing continues yet.
   [[nodiscard]] bool lacks_answer() const {
     return is_open() && (votes.size() == 0 || (!continued_text && continues()));
   }
-  // The vote that stands for an open item: the one that its text is continued from, or else one
-  // that could give its value, or else any. Null if there is none.
-  [[nodiscard]] const Vote* first_answer(const VotingRules& rules) const;
-  // A machine whose vote was withdrawn has not voted again.
-  [[nodiscard]] bool awaits_recheck() const;
-  // A vote that was withdrawn in a deadlock still stands against the others until it is replaced.
-  [[nodiscard]] bool has_open_dispute() const {
-    return votes.disputed() || (was_deadlocked && votes.size() > 0 && awaits_recheck());
-  }
+  // The vote that stands for an open item: the one that its text is continued from, or else the
+  // leading one. Null if there is none.
+  [[nodiscard]] const Vote* first_answer() const;
   // The items that were voted on: a whole text's segments, or else itself.
   [[nodiscard]] std::vector<const Item*> parts() const {
     return segments.empty() ? std::vector{this} : segments;
@@ -99,15 +105,19 @@ struct Item {
   Vote value;                           // Once settled; of no machine. Its tolerance is the item's.
   size_t votes_at_settling = 0;         // 0: open.
   size_t needed = 0;                    // Agreeing votes it still wants, open leases not counted.
-  bool is_check = false;                // A lone answer to it gets a spot check.
+  bool is_check = false;                // A lone answer to it gets a second vote.
+  bool is_required_check = false;       // The same, however slow the other machines are.
   bool provisional = false;             // It has a lone answer, and wants no other.
   bool by_machine = false;              // Every owner has voted: votes of machines count.
+  bool counts_late = false;             // As in VotingRules.
+  bool has_waited = false;              // Nobody else could vote on it for the quorum wait.
   bool trusted_alone = false;           // Settled so: one trusted answer was all it wanted.
   bool is_unanswered = false;           // lacks_answer(), as VoteDemand last counted it.
   bool acknowledged = false;
-  bool is_reused = false;        // An earlier job computed its value. It has no votes.
-  bool had_reused_vote = false;  // Its researcher could know the answer from another run.
-  std::string chosen;            // Disputed, or failed before: who is to vote next, by lot.
+  bool is_reused = false;             // Its value is from the database.
+  bool was_won_by_one_owner = false;  // That owner had outvoted another there.
+  bool had_reused_vote = false;       // Its researcher could know the answer from another run.
+  std::string chosen;                 // Disputed, or failed before: who is to vote next, by lot.
   Instant chosen_until{};
   bool has_failed = false;     // It gets no value under this epoch. See ItemFailures.
   bool is_impossible = false;  // As in pb::ItemResult.
@@ -127,9 +137,6 @@ struct Item {
   bool is_ahead = false;
   std::optional<uint64_t> continued_text;  // Vote::text of the vote that the next segment follows.
   bool waits_to_settle = false;            // The next segment has failed while it was ahead.
-  uint32_t repairs = 0;
-  std::set<std::string> repaired;  // The machines whose votes a repair has withdrawn.
-  bool was_deadlocked = false;     // Votes were withdrawn because no further machine could decide.
 };
 
 }  // namespace muster::roles::coordinator

@@ -19,6 +19,7 @@ class ItemProgress {
   // The item is settled, and is no part of a longer text.
   void note_value(const Item& item);
   void note_acknowledged() { ++acknowledged_; }
+  void note_reopened() { --settled_, --acknowledged_; }
   void note_failed() { ++failed_; }
   void note_answer(size_t task) { answered_tasks_.insert(task); }
   void note_class(const std::string& numeric_class) {

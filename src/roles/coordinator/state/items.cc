@@ -10,6 +10,7 @@ namespace muster::roles::coordinator {
 namespace {
 
 constexpr uint64_t kOneInChecked = 20;  // Items of a trusted machine that others answer too.
+constexpr size_t kRequiredChecks = 5;   // The first answers of each trusted machine.
 
 }  // namespace
 
@@ -19,11 +20,13 @@ void Items::freeze(std::shared_ptr<const FrozenTasks> tasks, Rng& rng) {
   lease_order_ = assign_lease_order(items_);
   for (Item& item : items_) {
     item.is_check = rng.below(kOneInChecked) == 0;
-    demand_.refresh(item);
+    count_votes(item);
   }
+  lot_seed_ = rng.fork("lots").next();
 }
 
-void Items::open_job(FrozenTask task, const std::string& job) {
+void Items::open_job(FrozenTask task, const std::string& job, uint64_t lot_seed) {
+  lot_seed_ = lot_seed;
   frozen_.open(std::move(task), job);
   items_.reserve(frozen_.stride());
 }
@@ -33,7 +36,7 @@ void Items::append(const std::shared_ptr<const eval::ItemList>& list) {
   for (Item& item : frozen_.append(list)) {
     item.prefix = item.position = item.block = item.index();
     lease_order_.push_back(item.index());
-    demand_.refresh(items_.emplace_back(std::move(item)));
+    count_votes(items_.emplace_back(std::move(item)));
   }
   progress_.set_size(size());
 }
@@ -53,31 +56,64 @@ std::span<const Item> Items::of_task(size_t task) const {
   return {first, frozen_.tasks()[task].items.size()};
 }
 
-void Items::set_classes(std::vector<std::string> classes) {
-  rules_.classes = rules_by_machine_.classes = std::move(classes);
+// With --redundancy auto, a segment that another follows gets all its votes at once.
+VotingRules Items::rules_of(const Item& item) const {
+  VotingRules rules{.votes = demand_.redundancy(),
+                    .distinct_owners = distinct_owners_ && !item.by_machine,
+                    .counts_late = item.counts_late,
+                    .accepts_near_ties = item.has_waited};
+  if (lone_voters_ == LoneVoters::kNone) return rules;
+  rules.stands_alone = [this](const Vote& vote) {
+    return (lone_voters_ == LoneVoters::kTrusted || !vote.responses.front().continues()) &&
+           !contradictions_.contains(vote.machine) && may_answer_alone_(vote.machine);
+  };
+  return rules;
 }
 
-void Items::set_distinct_owners(bool distinct) { rules_.distinct_owners = distinct; }
+// A machine that has been contradicted answers nothing alone until further votes have decided that.
+void Items::count_votes(Item& item) {
+  item.votes.recount(rules_of(item), item.settlement());
+  demand_.refresh(item);
+  const bool is_undecided =
+      item.votes.count().is_contradicted && !item.is_settled() && !item.is_ahead;
+  if (!is_undecided && contradictions_.empty()) return;
+  std::vector<std::string> changed;
+  const Ballot& ballot = item.votes.ballot();
+  for (const Vote& vote : ballot.votes) {
+    const bool was_contradicted = contradictions_.contains(vote.machine);
+    ItemIndices& indices = contradictions_[vote.machine];
+    indices.erase(item.index());
+    if (is_undecided && !ballot.distrusted.contains(vote.machine)) indices.insert(item.index());
+    if (indices.empty() == was_contradicted) changed.push_back(vote.machine);
+    if (indices.empty()) contradictions_.erase(vote.machine);
+  }
+  for (const std::string& machine : changed) {
+    if (lone_voters_ != LoneVoters::kNone && may_answer_alone_(machine)) recount_votes_of(machine);
+  }
+}
 
-void Items::recount(uint32_t index, bool by_machine) {
+void Items::recount(uint32_t index, bool by_machine, bool counts_late) {
   Item& item = at(index);
   item.by_machine = by_machine;
-  item.votes.recount(rules_of(item));
-  demand_.refresh(item);
+  item.counts_late = counts_late || item.has_waited;
+  count_votes(item);
 }
 
-void Items::refresh_votes_of(const std::string& machine) {
+void Items::recount_votes_of(const std::string& machine) {
+  if (lone_voters_ == LoneVoters::kNone) return;
   for (Item& item : items_) {
-    if (item.votes.find(machine) != nullptr) demand_.refresh(item);
+    if (!item.is_open() || item.votes.find(machine) == nullptr) continue;
+    item.votes.recount(rules_of(item));
+    demand_.refresh(item);
   }
+}
+
+void Items::end_wait(uint32_t index) {
+  at(index).has_waited = true;
+  recount(index, at(index).by_machine);
 }
 
 ItemVotes::Added Items::vote(uint32_t index, Vote vote) {
-  Item& item = at(index);
-  if (item.is_open() && item.votes.has_reused(vote.machine)) {
-    MUSTER_PROBE("a machine replaces its vote from another run");
-    item.votes.withdraw(vote.machine, rules_of(item));
-  }
   const ItemVotes::Added added = add_vote(index, std::move(vote));
   if (added == ItemVotes::Added::kNew) changed_answers_.insert(place_of(index));
   return added;
@@ -87,20 +123,33 @@ void Items::restore_vote(uint32_t index, Vote vote) { (void)add_vote(index, std:
 
 ItemVotes::Added Items::add_vote(uint32_t index, Vote vote) {
   Item& item = at(index);
-  const std::string numeric_class = vote.numeric_class;
+  const std::string machine = vote.machine, numeric_class = vote.numeric_class;
   const bool is_reused = vote.is_reused;
+  vote.lot = Rng(lot_seed_ + index).fork(machine).next();
   text_store_.store(vote.responses);
-  const ItemVotes::Added added = item.votes.add(std::move(vote), rules_of(item));
-  if (added != ItemVotes::Added::kNew) return added;
-  progress_.note_answer(item.task);
-  item.max_batch = UINT32_MAX;
-  item.had_reused_vote |= is_reused;
-  if (!is_reused) progress_.note_class(numeric_class);
-  const Item& result = items_[place_of(index)];
-  if (result.acknowledged && !result.is_settled_segment()) changed_results_.insert(place_of(index));
-  if (item.is_ahead) item.earlier_tokens = std::vector<uint32_t>();
+  const ItemVotes::Added added = item.votes.add(std::move(vote));
+  // A repeat can still correct a vote's turn.
+  if (added == ItemVotes::Added::kTooMany) return added;
+  count_votes(item);
+  if (added == ItemVotes::Added::kNew && !item.votes.ballot().distrusted.contains(machine)) {
+    progress_.note_answer(item.task);
+    item.max_batch = UINT32_MAX;
+    item.had_reused_vote |= is_reused;
+    if (!is_reused) progress_.note_class(numeric_class);
+    const Item& result = items_[place_of(index)];
+    if (result.acknowledged && !result.is_settled_segment())
+      changed_results_.insert(place_of(index));
+    if (item.is_ahead) item.earlier_tokens = std::vector<uint32_t>();
+    require_first_checks(item, machine);
+  }
   on_changed(item);
   return added;
+}
+
+void Items::require_first_checks(Item& item, const std::string& machine) {
+  if (lone_voters_ != LoneVoters::kTrusted || item.is_ahead || item.votes.find(machine) == nullptr)
+    return;
+  item.is_required_check |= ++required_checks_[machine] <= kRequiredChecks;
 }
 
 // An open job has no use for segments that are ahead, because its client waits for checked replies.
@@ -112,39 +161,22 @@ void Items::on_changed(Item& item) {
 
 bool Items::distrust(uint32_t index, const std::string& machine) {
   Item& item = at(index);
-  const bool had_voted = item.votes.distrust(machine, rules_of(item));
-  if (!had_voted) return false;
+  if (!item.votes.distrust(machine)) return false;
   changed_answers_.insert(place_of(index));
+  count_votes(item);
   on_changed(item);
   return true;
 }
 
-void Items::withdraw_votes(uint32_t index) {
-  Item& item = at(index);
-  while (item.votes.size() > 0)
-    item.votes.withdraw(std::string(item.votes.all().front().machine), rules_of(item));
-  changed_answers_.insert(place_of(index));
-  on_changed(item);
+void Items::add_objector(uint32_t index, const std::string& machine) {
+  at(index).votes.add_objector(machine);
+  count_votes(at(index));
 }
 
-void Items::repair(uint32_t index, const std::vector<std::string>& machines) {
+void Items::ask_again(uint32_t index, const std::string& machine) {
   Item& item = at(index);
-  ++item.repairs;
+  item.votes.ask_again(machine);
   item.chosen.clear();
-  item.repaired.insert(machines.begin(), machines.end());
-  for (const std::string& machine : machines) item.votes.withdraw(machine, rules_of(item));
-  on_changed(item);
-}
-
-void Items::accept_late(uint32_t index) {
-  Item& item = at(index);
-  item.votes.accept_late(rules_of(item));
-  demand_.refresh(item);
-}
-
-void Items::accept_near_ties(uint32_t index) {
-  Item& item = at(index);
-  item.votes.accept_near_ties(rules_of(item));
   demand_.refresh(item);
 }
 
@@ -156,14 +188,33 @@ void Items::settle(uint32_t index, Vote value, size_t votes, bool trusted_alone)
   text_store_.store(item.value.responses);
   item.votes_at_settling = votes;
   item.trusted_alone = trusted_alone;
-  item.is_settled_segment() ? texts_.pause(place_of(index)) : progress_.note_settled();
-  if (!item.is_settled_segment()) progress_.note_value(item);
+  if (item.is_settled_segment()) {
+    texts_.pause(place_of(index));
+  } else {
+    progress_.note_settled();
+    progress_.note_value(item);
+    texts_.drop_after(index, frozen_.stride());
+  }
+  count_votes(item);
+  on_changed(item);
+}
+
+void Items::reopen(uint32_t index) {
+  const uint32_t place = place_of(index);
+  Item& item = items_[place];
+  MUSTER_CHECK(item.acknowledged && !item.is_settled_segment());
+  if (!item.segments.empty()) texts_.rewind(item, index, frozen_.stride());
+  item.value = {};
+  item.votes_at_settling = 0;
+  item.acknowledged = item.trusted_alone = item.is_reused = item.has_waited = false;
+  progress_.note_reopened();
+  changed_answers_.insert(place);
+  count_votes(item);
   on_changed(item);
 }
 
 void Items::reuse(uint32_t index, Vote value, size_t votes) {
   at(index).is_reused = true;
-  at(index).votes = {};
   settle(index, std::move(value), votes);
   acknowledge(index);
 }
@@ -173,7 +224,9 @@ const Item* Items::continue_text() {
   Item& item = items_[place];
   if (const Item* next = texts_.next_ahead(item, frozen_.stride())) demand_.forget(*next);
   texts_.advance(item, frozen_.stride());
-  item.votes.recount(rules_of(item));
+  if (item.is_settled_segment()) return nullptr;
+  count_votes(item);
+  for (const Vote& ahead : item.votes.all()) require_first_checks(item, ahead.machine);
   on_changed(item);
   if (!item.is_settled()) return &item;
   text_store_.store(item.value.responses);
@@ -193,7 +246,7 @@ const Item* Items::review_text(const std::function<void(const Item&)>& before_dr
     demand_.forget(*stale);
     texts_.drop_ahead(std::exchange(stale, texts_.next_ahead(*stale, stride))->index());
   }
-  Item* opened = texts_.open_ahead(item, last, stride, rules_);
+  Item* opened = texts_.open_ahead(item, last, stride);
   demand_.refresh(last);
   if (opened != nullptr) demand_.refresh(*opened);
   return opened;
@@ -209,15 +262,8 @@ bool Items::is_answered(const Item& item) const {
 
 Responses Items::answer_of(const Item& item) const {
   if (!item.is_open()) return item.value.responses;
-  if (item.segment == 0 && !item.continued_text)
-    return item.first_answer(rules_of(item))->responses;
-  return {texts_.text_so_far(item, frozen_.stride(), rules_of(item))};
-}
-
-bool Items::has_stored_contest(const Item& item) const {
-  const auto found = stored_contests_.find(item.index());
-  return found != stored_contests_.end() && item.is_settled() &&
-         (found->second > 1 || item.votes_at_settling == 1);
+  if (item.segment == 0 && !item.continued_text) return item.first_answer()->responses;
+  return {texts_.text_so_far(item, frozen_.stride())};
 }
 
 void Items::acknowledge_text(uint32_t place) {
@@ -243,8 +289,8 @@ void Items::fail(uint32_t index, const std::string& machine, int weight, const s
 }
 
 void Items::give_up(uint32_t index, const std::string& why, bool is_impossible) {
-  Item& item = at(index);
-  MUSTER_CHECK(item.is_open());
+  Item& item = items_[place_of(index)];
+  MUSTER_CHECK(item.is_open() && item.index() == index);
   item.has_failed = true;
   item.is_impossible = is_impossible;
   item.last_failure = why;
@@ -278,7 +324,8 @@ void Items::check() const {
   progress_.check(items_);
   for (const Item& item : items_) {
     MUSTER_CHECK(&item == &items_[place_of(item.index())] && &item == &at_position(item.position));
-    if (!item.is_settled()) item.votes.check(rules_of(item));
+    MUSTER_CHECK(!item.is_open() ||
+                 item.votes.count() == VoteCount(decide(item.votes.ballot(), rules_of(item))));
     MUSTER_CHECK(!item.acknowledged || item.is_settled());
     MUSTER_CHECK(texts_.is_paused(place_of(item.index())) == item.is_settled_segment());
   }

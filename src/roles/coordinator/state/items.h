@@ -17,55 +17,56 @@
 #include "roles/coordinator/state/long_texts.h"
 #include "roles/coordinator/state/vote_demand.h"
 #include "roles/role.h"
-#include "wire/bounds.h"
 
 namespace muster::roles::coordinator {
 
+// Whose answer needs no second vote: nobody's, a proven machine's (--redundancy auto), or that of a
+// machine that an operator trusts (--redundancy trusted).
+enum class LoneVoters : uint8_t { kNone, kProven, kTrusted };
+
 // The items of a job, and their transitions from open to settled to acknowledged, or to failed.
 // Every change of an item goes through this class, which keeps demand(), texts() and progress()
-// up to date. Only a change of the rules, or of what `enough` returns, must be followed by
-// recount() or refresh_votes_of().
+// up to date. A change of the rules must be followed by recount(), and one of a machine's right to
+// answer alone by recount_votes_of().
 class Items {
  public:
-  static constexpr size_t kMostClasses = wire::kMostClasses;  // Named in the result.
+  using MayAnswerAlone = std::function<bool(const std::string& machine)>;
 
-  Items(size_t redundancy, VoteDemand::Enough enough) : demand_(redundancy, std::move(enough)) {}
+  Items(size_t redundancy, LoneVoters lone_voters = LoneVoters::kNone,
+        MayAnswerAlone may_answer_alone = {})
+      : demand_(redundancy),
+        lone_voters_(lone_voters),
+        may_answer_alone_(std::move(may_answer_alone)) {}
 
-  // Once, before all else. `rng` draws which items are checks.
+  // Once, before all else. `rng` draws which items are checks, and the lots of votes.
   void freeze(std::shared_ptr<const FrozenTasks> tasks, Rng& rng);
   // These two are as in FrozenRequests. Earlier items keep their addresses.
-  void open_job(FrozenTask task, const std::string& job);
+  void open_job(FrozenTask task, const std::string& job, uint64_t lot_seed = 0);
   void append(const std::shared_ptr<const eval::ItemList>& list);
 
-  // The rules have changed for all items; each is to be recounted.
-  void set_classes(std::vector<std::string> classes);
-  void set_distinct_owners(bool distinct);
-  // Counts the votes on an item anew: those of one owner once, or, `by_machine`, each.
-  void recount(uint32_t index, bool by_machine);
-  // What is enough may have changed for the items that the machine has voted on.
-  void refresh_votes_of(const std::string& machine);
+  void set_distinct_owners(bool distinct) { distinct_owners_ = distinct; }
+  // Counts the votes on an item anew, with these as in Item.
+  void recount(uint32_t index, bool by_machine, bool counts_late = false);
+  void recount_votes_of(const std::string& machine);
+  // Nobody else has come for the quorum wait, so late votes count and near ties agree from now on.
+  void end_wait(uint32_t index);
 
-  // On an open item, it replaces a reused vote of its machine.
+  // These four add a fact to the item's ballot.
   ItemVotes::Added vote(uint32_t index, Vote vote);
   // The same for a vote from the database, which does not have to be stored again.
   void restore_vote(uint32_t index, Vote vote);
-  // The machine's vote does not count any more; whether it had one.
+  // Returns whether the machine had voted.
   bool distrust(uint32_t index, const std::string& machine);
-  // The item is as if nobody had answered it.
-  void withdraw_votes(uint32_t index);
-  // Withdraws the votes of the machines whose text was repaired.
-  void repair(uint32_t index, const std::vector<std::string>& machines);
-  void note_deadlock(uint32_t index) { at(index).was_deadlocked = true; }
-  // Nobody else can vote: those that came late count like others.
-  void accept_late(uint32_t index);
-  // Nobody else can vote: answers within the tolerance agree, whichever choice they pick.
-  void accept_near_ties(uint32_t index);
-  // Its value is found, with so many votes; once (checked).
+  void add_objector(uint32_t index, const std::string& machine);
+  // As in ItemVotes.
+  void ask_again(uint32_t index, const std::string& machine);
+  // Its value is found, with so many votes. It is open (checked).
   void settle(uint32_t index, Vote value, size_t votes, bool trusted_alone = false);
   // Settles and acknowledges an open item (checked) with an earlier job's value, without a record.
   void reuse(uint32_t index, Vote value, size_t votes);
-  // The item's stored answer, which has so many votes, had a contested vote against it.
-  void note_stored_contest(uint32_t index, size_t votes) { stored_contests_[index] = votes; }
+  void note_won_by_one_owner(uint32_t index) { at(index).was_won_by_one_owner = true; }
+  // Takes back the value of an item or segment, whose whole item is acknowledged (checked).
+  void reopen(uint32_t index);
   // Replaces the first settled segment by the next one, which it returns, or by the whole text.
   [[nodiscard]] const Item* continue_text();
   // Reviews one text whose votes have changed; there must be one (has_changed_text()). It drops the
@@ -79,7 +80,7 @@ class Items {
   void acknowledge(uint32_t index);
   // Some attempt of the machine came to nothing; it counts `weight` towards excluding it.
   void fail(uint32_t index, const std::string& machine, int weight, const std::string& why);
-  // The item, which is open (checked), has failed for good.
+  // One of the job's items, which is open (checked), has failed for good.
   void give_up(uint32_t index, const std::string& why, bool is_impossible = false);
   // When it ends being a probe, every excluded machine gets another attempt.
   void set_probe(uint32_t index, bool is_probe);
@@ -110,11 +111,12 @@ class Items {
   [[nodiscard]] bool is_answered(const Item& item) const;
   // That answer. Empty if the item has failed.
   [[nodiscard]] Responses answer_of(const Item& item) const;
-  // Whether note_stored_contest() applies: the item is settled, and no further vote has decided it.
-  [[nodiscard]] bool has_stored_contest(const Item& item) const;
-  [[nodiscard]] const VotingRules& rules() const { return rules_; }
-  [[nodiscard]] const VotingRules& rules_of(const Item& item) const {
-    return item.by_machine ? rules_by_machine_ : rules_;
+  [[nodiscard]] bool has_distinct_owners() const { return distinct_owners_; }
+  // The rules for the item, apart from the first class. They refer to this object.
+  [[nodiscard]] VotingRules rules_of(const Item& item) const;
+  // By machine, the contradicted items that it has voted on, and that are open or have failed.
+  [[nodiscard]] const std::map<std::string, ItemIndices>& contradictions() const {
+    return contradictions_;
   }
 
   [[nodiscard]] const FrozenRequests& frozen() const { return frozen_; }
@@ -130,17 +132,23 @@ class Items {
   ItemVotes::Added add_vote(uint32_t index, Vote vote);
   void acknowledge_text(uint32_t place);
   void on_changed(Item& item);
+  void count_votes(Item& item);
+  void require_first_checks(Item& item, const std::string& machine);
 
   FrozenRequests frozen_;
   VoteDemand demand_;
   LongTexts texts_;
   ItemProgress progress_;
   TextStore text_store_;
-  VotingRules rules_, rules_by_machine_;  // The latter where every owner has voted.
+  LoneVoters lone_voters_;
+  MayAnswerAlone may_answer_alone_;
+  bool distinct_owners_ = false;
+  uint64_t lot_seed_ = 0;
+  std::map<std::string, size_t> required_checks_;  // By machine.
+  std::map<std::string, ItemIndices> contradictions_;
   std::vector<Item> items_;
   std::vector<uint32_t> lease_order_;  // Indices, by Item::position.
   ItemIndices changed_results_, changed_answers_;
-  std::map<uint32_t, size_t> stored_contests_;
   ItemIndices changed_texts_;  // By place.
 };
 

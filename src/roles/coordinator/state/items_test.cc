@@ -25,8 +25,7 @@ Vote vote(const std::string& machine, double loglikelihood, const std::string& i
 class ItemsTest : public ::testing::Test {
  protected:
   explicit ItemsTest(size_t redundancy = 2)
-      : enough(redundancy), items(redundancy, [this](const Item&) { return enough; }) {
-    items.set_classes({"A"});
+      : items(redundancy, LoneVoters::kProven, [this](const std::string&) { return is_trusted; }) {
     freeze(3, "some text");
   }
   ~ItemsTest() override { items.check(); }
@@ -49,7 +48,7 @@ class ItemsTest : public ::testing::Test {
     return added;
   }
 
-  size_t enough;
+  bool is_trusted = false;
   Items items;
 };
 
@@ -102,27 +101,6 @@ TEST_F(ItemsTest, DrawTheNextVoterWhereAnswersDifferOrAnAttemptFailed) {
   EXPECT_EQ(items.demand().by_lot(), Indices{2});
 }
 
-TEST_F(ItemsTest, KnowWhichHaveBeenTriedWithoutAnAnswerThatGivesAValue) {
-  add(0, vote("a", -3, "B"));
-  items.fail(1, "a", 1, "crashed");
-  EXPECT_EQ(items.demand().tried_without_candidate(), (Indices{0, 1}));
-  add(0, vote("b", -3));
-  EXPECT_EQ(items.demand().tried_without_candidate(), Indices{1});
-}
-
-TEST_F(ItemsTest, KnowWhereTheReferenceClassIsOutvoted) {
-  add(0, vote("a", -3));
-  add(0, vote("b", -5, "B"));
-  EXPECT_EQ(items.demand().outvoted(), Indices{});
-  add(0, vote("c", -5, "B"));
-  EXPECT_EQ(items.demand().outvoted(), Indices{0});
-  items.set_classes({"A", "B"});
-  items.recount(0, false);
-  EXPECT_EQ(items.demand().outvoted(), Indices{});
-  EXPECT_EQ(items.demand().wanting(), (Indices{1, 2}))
-      << "two of a class that may give the value now";
-}
-
 TEST_F(ItemsTest, ExcludeAMachineAfterTwoFailuresOnOneAlone) {
   items.fail(0, "a", 0, "in a list");
   items.fail(0, "a", 1, "alone");
@@ -136,14 +114,14 @@ TEST_F(ItemsTest, ExcludeAMachineAfterTwoFailuresOnOneAlone) {
 TEST_F(ItemsTest, AreProvisionalWhileATrustedAnswerIsEnough) {
   add(0, vote("a", -3));
   EXPECT_EQ(items.demand().provisional(), 0u);
-  enough = 1;
-  items.refresh_votes_of("a");
+  is_trusted = true;
+  items.recount_votes_of("a");
   EXPECT_TRUE(items[0].provisional);
   EXPECT_EQ(items.demand().wanting(), (Indices{1, 2}));
-  enough = 2;
-  items.refresh_votes_of("b");
+  is_trusted = false;
+  items.recount_votes_of("b");
   EXPECT_TRUE(items[0].provisional) << "b has not voted on it";
-  items.refresh_votes_of("a");
+  items.recount_votes_of("a");
   EXPECT_EQ(items.demand().provisional(), 0u);
   EXPECT_EQ(items.demand().wanting(), (Indices{0, 1, 2}));
 }
@@ -154,6 +132,8 @@ TEST_F(ItemsTest, AVoteThatIsDistrustedIsWantedAgain) {
   EXPECT_FALSE(items.distrust(1, "a")) << "it had not voted";
   EXPECT_EQ(items[0].needed, 2u);
   EXPECT_EQ(add(0, vote("a", -3)), ItemVotes::Added::kRepeat);
+  add(1, vote("a", -3));
+  EXPECT_EQ(items[1].needed, 2u) << "its later vote counts for nothing either";
 }
 
 TEST_F(ItemsTest, ALateVoteCountsWhenItIsAccepted) {
@@ -161,7 +141,7 @@ TEST_F(ItemsTest, ALateVoteCountsWhenItIsAccepted) {
   late.is_late = true;
   add(0, late);
   EXPECT_EQ(items[0].needed, 2u);
-  items.accept_late(0);
+  items.end_wait(0);
   EXPECT_EQ(items[0].needed, 1u);
 }
 

@@ -37,7 +37,6 @@ struct Lease {
   Instant latest{};            // However much progress there is. Not used for texts.
   bool is_fixed = false;       // Its size ignores the machine's speed, so `latest` does too.
   bool is_copy = false;        // Other machines hold its items, but are late.
-  bool is_spot_check = false;  // The job does not wait for it.
   bool is_measured = true;     // How long it takes tells the machine's speed.
   bool is_long = false;        // Some item is long or large.
   bool is_in_transit = false;  // Its grant has a large prompt, and has not arrived yet.

@@ -61,6 +61,14 @@ void LongTexts::advance(Item& item, uint32_t job_items) {
   last.earlier_tokens = std::vector<uint32_t>();
   pb::Response& text = open_texts_[place];
   wire::append_segment(last.value.responses.whole().front(), text);
+  if (auto kept = segments_.extract(index + job_items)) {
+    if (text.continues() && digest_after(last, text) == kept.mapped().digest()) {
+      item = std::move(kept.mapped());
+      item.previous = &last;
+      return pause(place);
+    }
+    drop_after(kept.key(), job_items);
+  }
   if (!text.continues()) {
     item = of_same_text(last);
     item.set_requests(place, last.facts->digest);
@@ -80,6 +88,23 @@ void LongTexts::advance(Item& item, uint32_t job_items) {
     next->second.previous = &item;
 }
 
+void LongTexts::rewind(Item& item, uint32_t index, uint32_t job_items) {
+  const uint32_t place = index % job_items;
+  pb::Response& text = open_texts_[place];
+  for (uint32_t earlier = place; earlier < index; earlier += job_items)
+    wire::append_segment(segments_.at(earlier).value.responses.whole().front(), text);
+  item = std::move(segments_.extract(index).mapped());
+  item.earlier_tokens.assign(text.token_ids().begin(), text.token_ids().end());
+  item.continued_text.reset();
+  item.waits_to_settle = true;
+  for (uint32_t later = index + job_items; segments_.contains(later); later += job_items)
+    segments_.at(later).previous = nullptr;
+}
+
+void LongTexts::drop_after(uint32_t index, uint32_t job_items) {
+  while (segments_.erase(index += job_items) > 0) continue;
+}
+
 pb::Response LongTexts::settled_text(uint32_t place) const {
   const auto found = open_texts_.find(place);
   return found == open_texts_.end() ? pb::Response() : found->second;
@@ -88,7 +113,7 @@ pb::Response LongTexts::settled_text(uint32_t place) const {
 // Whether `segment.continued_text` still holds, and `next` can stay if there is one.
 bool LongTexts::leads_to(const Item& segment, const Item* next, uint32_t job_items) const {
   if (next != nullptr && next->votes.size() == 0 && next->earlier_tokens.empty()) return false;
-  if (segment.is_open()) return segment.first_answer({}) != nullptr;
+  if (segment.is_open()) return segment.first_answer() != nullptr;
   if (!segment.is_settled_segment() || next == nullptr) return false;
   pb::Response text = settled_text(segment.index() % job_items);
   wire::append_segment(segment.value.responses.whole().front(), text);
@@ -108,11 +133,11 @@ Item& LongTexts::last_valid(Item& item, uint32_t job_items) {
   }
 }
 
-Item* LongTexts::open_ahead(Item& item, Item& last, uint32_t job_items, const VotingRules& rules) {
+Item* LongTexts::open_ahead(Item& item, Item& last, uint32_t job_items) {
   if (!item.is_open() || last.continued_text || last.waits_to_settle || !last.continues())
     return nullptr;
-  last.continued_text = last.first_answer(rules)->text;
-  const pb::Response text = text_so_far(item, job_items, rules);
+  last.continued_text = last.first_answer()->text;
+  const pb::Response text = text_so_far(item, job_items);
   if (!text.continues()) return nullptr;
   Item next = segment_after(last, text, job_items);
   next.is_ahead = true;
@@ -125,11 +150,10 @@ const Item* LongTexts::next_ahead(const Item& segment, uint32_t job_items) const
   return found == ahead_.end() ? nullptr : &found->second;
 }
 
-pb::Response LongTexts::text_so_far(const Item& item, uint32_t job_items,
-                                    const VotingRules& rules) const {
+pb::Response LongTexts::text_so_far(const Item& item, uint32_t job_items) const {
   pb::Response text = settled_text(item.index() % job_items);
   for (const Item* segment = &item; segment != nullptr; segment = next_ahead(*segment, job_items)) {
-    const Vote* answer = segment->first_answer(rules);
+    const Vote* answer = segment->first_answer();
     if (answer == nullptr) break;
     wire::append_segment(answer->responses.whole().front(), text);
   }

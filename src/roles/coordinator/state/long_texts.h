@@ -27,6 +27,11 @@ class LongTexts {
   // the whole text if that has ended. Stored segments keep their address.
   void advance(Item& item, uint32_t job_items);
 
+  // Replaces a whole text by its segment `index`. The later ones stay stored, and advance() returns
+  // to them if that segment settles on the same tokens again.
+  void rewind(Item& item, uint32_t index, uint32_t job_items);
+  void drop_after(uint32_t index, uint32_t job_items);  // The stored segments that follow it.
+
   // The functions below take the job's item, and the stride as `job_items`.
 
   // The last segment of the text that can stay: `item` itself, or one that is ahead. Its
@@ -34,14 +39,13 @@ class LongTexts {
   Item& last_valid(Item& item, uint32_t job_items);
   // Opens the segment after `last`, which is from last_valid() and has none. Null if the text has
   // no vote to continue from, or ends there.
-  Item* open_ahead(Item& item, Item& last, uint32_t job_items, const VotingRules& rules);
+  Item* open_ahead(Item& item, Item& last, uint32_t job_items);
   void drop_ahead(uint32_t index) { ahead_.erase(index); }
   [[nodiscard]] const std::map<uint32_t, Item>& ahead() const { return ahead_; }
   // The segment that is ahead right after this one, or null.
   [[nodiscard]] const Item* next_ahead(const Item& segment, uint32_t job_items) const;
   // The settled segments, followed by the first answers to those that are open and have one.
-  [[nodiscard]] pb::Response text_so_far(const Item& item, uint32_t job_items,
-                                         const VotingRules& rules) const;
+  [[nodiscard]] pb::Response text_so_far(const Item& item, uint32_t job_items) const;
 
   // A segment that is stored or ahead, or null. It can still receive votes.
   [[nodiscard]] const Item* find(uint32_t index) const;

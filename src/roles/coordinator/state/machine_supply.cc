@@ -8,7 +8,6 @@ bool MachineSupply::hear(const pb::Lend& lend) {
   revision_ = lend.revision();
   heard_ = true;
   elsewhere_ = lend.elsewhere();
-  is_grouped_ = lend.is_grouped();
   free_within_s_ = lend.free_within_s();
   awaits_download_ = lend.awaits_download();
   nobody_can_ = lend.nobody_can();

@@ -27,7 +27,6 @@ class MachineSupply {
   [[nodiscard]] const std::set<std::string>& retiring() const { return retiring_; }
   // Why no connected machine can run the job, as the server reports it; empty if one can.
   [[nodiscard]] const std::string& nobody_can() const { return nobody_can_; }
-  [[nodiscard]] bool is_grouped() const { return is_grouped_; }  // As in pb::Lend.
   // These three are as in pb::Lend.
   [[nodiscard]] uint32_t elsewhere() const { return elsewhere_; }
   [[nodiscard]] uint32_t free_within_s() const { return free_within_s_; }
@@ -46,7 +45,7 @@ class MachineSupply {
   [[nodiscard]] uint64_t changes() const { return changes_; }
 
  private:
-  bool is_grouped_ = false, awaits_download_ = false;
+  bool awaits_download_ = false;
   uint32_t free_within_s_ = 0;
   bool heard_ = false, line_up_ = true;
   std::string nobody_can_;

@@ -22,13 +22,16 @@ constexpr size_t kMostBarren = 3;  // Machines in a row; then it is not the mach
 
 std::vector<std::string> Machines::arrive(Instant now, const pb::Lend& lend, Effects& effects) {
   std::vector<std::string> arrived;
+  bool has_new_owner = false;
   for (const pb::Loan& loan : lend.loans()) {
     const std::string& name = loan.machine();
     const bool is_new = lent_.try_emplace(name).second;
     Known& known = known_[name];
     // The operator can change a machine's trust, and so its owner, during a job.
-    if (known.owner.empty() || trust.is_vouched_for(name) != loan.trusted())
+    if (known.owner.empty() || trust.is_vouched_for(name) != loan.trusted()) {
       known.owner = owner_of(name, loan.owner());
+      has_new_owner = true;
+    }
     trust.note_loan(loan, known.owner);
     known.is_outclassed = loan.has_abler_peer();
     if (!is_new) continue;
@@ -36,7 +39,25 @@ std::vector<std::string> Machines::arrive(Instant now, const pb::Lend& lend, Eff
     arrived.push_back(name);
     if (backoffs_.waits(now, name)) hold_back(name, effects);  // Back before its time.
   }
+  if (has_new_owner) rank_classes();
   return arrived;
+}
+
+void Machines::rank_classes() {
+  const bool has_one_owner = std::ranges::all_of(known_, [this](const auto& entry) {
+    return entry.second.owner == known_.begin()->second.owner;
+  });
+  std::map<std::string_view, std::set<std::string_view>> voices;
+  established_.clear();
+  for (const auto& [name, known] : known_) {
+    if (known.numeric_class.empty()) continue;
+    auto& of_class = voices[known.numeric_class];
+    of_class.insert(has_one_owner ? name : known.owner);
+    if (of_class.size() > 1 || trust.is_vouched_for(name)) established_.insert(known.numeric_class);
+  }
+  const auto first = std::ranges::max_element(
+      established_, {}, [&](const std::string& name) { return voices.at(name).size(); });
+  first_class_ = first == established_.end() ? "" : *first;
 }
 
 std::vector<std::string> Machines::leaving(const pb::Lend& lend) const {
@@ -81,7 +102,7 @@ void Machines::on_ready(const std::string& name, const std::string& numeric_clas
   found->second.ready = true;
   found->second.unable.clear();
   load_times_.on_ready(name);
-  known_.at(name).numeric_class = numeric_class;
+  if (std::exchange(known_.at(name).numeric_class, numeric_class) != numeric_class) rank_classes();
   // Who gave nothing back for its leases is believed when it has answered one.
   const auto before = backoffs_.all().find(name);
   if (before != backoffs_.all().end() && before->second.why.code != Code::kFailed) {

@@ -124,12 +124,19 @@ class Machines {
   [[nodiscard]] const std::string* owner(const std::string& machine) const;
   // Null: it was never ready.
   [[nodiscard]] const std::string* class_of(const std::string& machine) const;
+  // Machines of two owners have had this class, or two of the only owner, or a trusted one. Anybody
+  // could have invented another class, to be compared within the tolerance instead of exactly.
+  [[nodiscard]] bool is_established(const std::string& numeric_class) const {
+    return established_.contains(numeric_class);
+  }
+  // The established class that most have had. Empty if there is none.
+  [[nodiscard]] const std::string& first_class() const { return first_class_; }
   [[nodiscard]] bool any_was_ready() const;
   // Lent, and it may be given a lease once it is free.
   [[nodiscard]] bool may_work(const std::string& machine) const;
   // Lent, and nothing is known of it that says that it cannot serve.
   [[nodiscard]] bool may_serve(const std::string& machine) const;
-  // Who takes leases and answers none, or cannot, has no claim to give the values.
+  // Who takes leases and answers none, or cannot, has no claim to work that others could do.
   [[nodiscard]] bool has_claim(const std::string& machine) const;
   // Lent, and its last lease neither failed nor stalled.
   [[nodiscard]] bool is_reliable(const std::string& machine) const;
@@ -151,6 +158,7 @@ class Machines {
 
  private:
   [[nodiscard]] bool has_enough_voters() const;
+  void rank_classes();
   void hold_back(const std::string& machine, Effects& effects);
 
   uint64_t epoch_;
@@ -159,6 +167,8 @@ class Machines {
   LoadTimes load_times_;
   std::map<std::string, Lent> lent_;
   std::map<std::string, Known> known_;
+  std::set<std::string> established_;
+  std::string first_class_;
   Backoffs backoffs_;             // Machines that could not serve this job.
   std::set<std::string> barren_;  // Given back for answering none, since anybody's answer.
 };

@@ -205,5 +205,20 @@ TEST_F(MachinesTest, WhoRetiresGetsNoMoreLeases) {
   EXPECT_FALSE(machines.may_work("a"));
 }
 
+TEST_F(MachinesTest, AClassIsEstablishedByTwoOwners) {
+  pb::Lend lend;
+  for (const std::string name : {"a1", "a2", "a3", "b1", "c1"}) {
+    lend.add_loans()->set_machine(name);
+    lend.mutable_loans()->rbegin()->set_owner(name.substr(0, 1));
+  }
+  (void)machines.arrive(now, lend, effects);
+  for (const char* name : {"a1", "a2", "a3"}) machines.on_ready(name, "invented");
+  machines.on_ready("b1", "native");
+  EXPECT_EQ(machines.first_class(), "");
+  machines.on_ready("c1", "native");
+  EXPECT_EQ(machines.first_class(), "native");
+  EXPECT_FALSE(machines.is_established("invented"));
+}
+
 }  // namespace
 }  // namespace muster::roles::coordinator

@@ -28,7 +28,6 @@ class OwnersTest : public ::testing::Test {
     tasks->back().items.emplace_back().requests.push_back({"text", " yes"});
     Rng rng(1);
     items.freeze(tasks, rng);
-    items.set_classes({"A"});
   }
   void vote(const std::string& machine, const std::string& owner) {
     pb::Response response;
@@ -40,7 +39,7 @@ class OwnersTest : public ::testing::Test {
   Effects effects;
   Machines machines{1};
   Leases leases{1};
-  Items items{2, [](const Item&) { return 2; }};
+  Items items{2};
   Standings standings{pb::JobKey()};
   Owners owners;
 };

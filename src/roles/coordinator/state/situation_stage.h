@@ -45,7 +45,6 @@ class SituationStage : public testing::Test {
         item.requests[0].images = {setting.images[i % setting.images.size()]};
     }
     Rng rng(1);
-    items.set_classes({"A"});
     setting.is_open ? items.open_job(tasks->front(), key.job()) : items.freeze(tasks, rng);
     owners.on_vote(now);
   }
@@ -89,7 +88,7 @@ class SituationStage : public testing::Test {
   }
   void trust(const std::string& name) {
     standings.set_before(name, Standings::kTrustedAt);
-    items.refresh_votes_of(name);
+    items.recount_votes_of(name);
   }
   // What the server says besides who is lent.
   void hear(uint32_t elsewhere, const std::string& retiring = "") {
@@ -102,10 +101,6 @@ class SituationStage : public testing::Test {
 
   // ---- Items.
 
-  void set_classes(std::vector<std::string> classes) {
-    items.set_classes(std::move(classes));
-    recount_all();
-  }
   void set_distinct_owners() {
     items.set_distinct_owners(true);
     recount_all();
@@ -146,9 +141,8 @@ class SituationStage : public testing::Test {
   Leases leases{key.epoch()};
   Machines machines{key.epoch()};
   Owners owners;
-  Items items{setting.redundancy, [this](const Item& item) {
-                return votes_enough(situation(), item, setting.redundancy);
-              }};
+  Items items{setting.redundancy, setting.lone_voters,
+              [this](const std::string& machine) { return situation().may_answer_alone(machine); }};
 
  private:
   static pb::JobKey its_key() {

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <set>
 #include <utility>
@@ -17,21 +16,17 @@ namespace muster::roles::coordinator {
 // only while it is open and needs no vote.
 class VoteDemand {
  public:
-  // How many agreeing votes are enough for an item: --redundancy, or 1 where a trusted answer is.
-  using Enough = std::function<size_t(const Item&)>;
-
-  VoteDemand(size_t redundancy, Enough enough)
-      : redundancy_(redundancy), enough_(std::move(enough)) {}
+  explicit VoteDemand(size_t redundancy) : redundancy_(redundancy) {}
 
   // Sets the item's `needed` and `provisional`, and updates the sets, in logarithmic time. It must
-  // follow every change of the item or of what `enough` returns for it.
+  // follow every change of the item.
   void refresh(Item& item);
   // Takes a segment that is ahead out of the sets and counts, before it is removed.
   void forget(const Item& item);
 
   // So many have voted on it that nobody else is asked, though they may not agree.
   [[nodiscard]] bool is_full(const Item& item) const {
-    return item.votes.size() >= ItemVotes::most_asked(redundancy_);
+    return item.votes.final_votes() >= ItemVotes::most_asked(redundancy_);
   }
   // The items that need votes, by index.
   [[nodiscard]] const ItemIndices& wanting() const { return wanting_; }
@@ -40,17 +35,15 @@ class VoteDemand {
   [[nodiscard]] const std::set<uint32_t>& scoring_positions() const { return scoring_; }
   [[nodiscard]] const std::set<uint32_t>& text_positions() const { return texts_; }
   [[nodiscard]] const std::set<uint32_t>& check_positions() const { return checks_; }
-  // Subsets of wanting(): Item::needs_lot(); later segments; tried, but no answer can give a value.
+  // Subsets of wanting(): Item::needs_lot(); later segments.
   [[nodiscard]] const ItemIndices& by_lot() const { return by_lot_; }
   [[nodiscard]] const ItemIndices& continued() const { return continued_; }
-  [[nodiscard]] const ItemIndices& tried_without_candidate() const { return tried_; }
   // Two more: the first segments of texts that have a parent; items with an Item::max_batch.
   [[nodiscard]] const ItemIndices& turns() const { return turns_; }
   [[nodiscard]] const ItemIndices& limited() const { return limited_; }
-  // The open items on which a majority disagrees with the reference classes.
-  [[nodiscard]] const ItemIndices& outvoted() const { return outvoted_; }
-  // The provisional items that a spare machine should check.
-  [[nodiscard]] const ItemIndices& spot_checks() const { return spot_checks_; }
+  // The lone answers that wait for their checks, and those of them with Item::is_required_check.
+  [[nodiscard]] const ItemIndices& lone_checks() const { return lone_checks_; }
+  [[nodiscard]] const ItemIndices& required_checks() const { return required_checks_; }
   // The segments that are ahead and need their first vote. They are in no set of positions.
   [[nodiscard]] const ItemIndices& ahead() const { return ahead_; }
   // The texts that need a first vote, whether they are ahead or not.
@@ -67,14 +60,13 @@ class VoteDemand {
   void check(const std::vector<Item>& items, const std::map<uint32_t, Item>& ahead = {}) const;
 
  private:
-  [[nodiscard]] size_t needed(const Item& item, size_t enough) const;
+  [[nodiscard]] size_t needed(const Item& item) const;
   void update_positions(const Item& item);
   void update_sets(const Item& item);
 
   size_t redundancy_;
-  Enough enough_;
-  ItemIndices wanting_, continued_, by_lot_, tried_, outvoted_, turns_, limited_;
-  ItemIndices spot_checks_, ahead_;
+  ItemIndices wanting_, continued_, by_lot_, turns_, limited_;
+  ItemIndices lone_checks_, required_checks_, ahead_;
   std::set<uint32_t> scoring_, texts_, checks_;
   size_t votes_wanted_ = 0, provisional_ = 0, unanswered_ = 0;
   uint64_t changes_ = 0;

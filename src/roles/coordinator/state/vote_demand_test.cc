@@ -12,17 +12,21 @@ namespace {
 
 class VoteDemandTest : public testing::Test {
  protected:
-  VoteDemandTest() { demand.refresh(item); }
+  VoteDemandTest() { recount(); }
   ~VoteDemandTest() override { demand.check({item}); }
   void vote(const std::string& machine, double loglikelihood) {
     pb::Response response;
     response.set_loglikelihood(loglikelihood);
-    (void)item.votes.add({machine, machine, sha256(machine), "A", {response}}, {.classes = {"A"}});
+    (void)item.votes.add({machine, machine, sha256(machine), "A", {response}});
+    recount();
+  }
+  void recount() {
+    item.votes.recount({.stands_alone = [this](const Vote&) { return is_trusted; }});
     demand.refresh(item);
   }
 
-  size_t enough = 2;
-  VoteDemand demand{2, [this](const Item&) { return enough; }};
+  bool is_trusted = false;
+  VoteDemand demand{2};
   Item item{.position = 6};
 };
 
@@ -39,12 +43,12 @@ TEST_F(VoteDemandTest, FollowsAnItemThroughADispute) {
 }
 
 TEST_F(VoteDemandTest, AProvisionalItemReopensWhenOneVoteIsNoLongerEnough) {
-  enough = 1;
+  is_trusted = true;
   vote("a", -3);
   EXPECT_EQ(demand.provisional(), 1u);
   EXPECT_TRUE(demand.scoring_positions().empty());
-  enough = 2;
-  demand.refresh(item);
+  is_trusted = false;
+  recount();
   EXPECT_EQ(demand.provisional(), 0u);
   EXPECT_TRUE(demand.scoring_positions().contains(6));
 }
@@ -55,7 +59,7 @@ TEST_F(VoteDemandTest, ASettledSegmentLeavesThePositionToTheOpenOne) {
   demand.refresh(settled);
   item = {.position = 6, .segment = 1};
   item.job_index = 10;
-  demand.refresh(item);
+  recount();
   demand.refresh(settled);
   EXPECT_EQ(demand.continued(), ItemIndices{10});
   EXPECT_TRUE(demand.scoring_positions().contains(6));

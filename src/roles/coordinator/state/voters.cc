@@ -10,7 +10,7 @@ namespace {
 
 // Some machine could still bring another owner to what most say.
 bool another_may_join(const Situation& s, const Item& item) {
-  const auto leading = item.votes.leading_owners();
+  const auto leading = decide(item.votes.ballot(), s.items.rules_of(item)).leading_owners;
   const bool is_full = s.items.demand().is_full(item);
   const auto& lent = s.machines.lent();
   return std::any_of(lent.begin(), lent.end(), [&](const auto& entry) {
@@ -39,15 +39,9 @@ size_t asked_of(const Situation& s, const std::string& owner, const Item& item) 
 
 // Whoever has the smallest is drawn first.
 size_t turn_of(const Situation& s, const std::string& machine, const Item& item) {
-  if (!s.items.rules().distinct_owners || brings_an_owner(s, machine, item)) return 0;
-  const bool two_agree = item.votes.most_owners() > 1;
+  if (!s.items.has_distinct_owners() || brings_an_owner(s, machine, item)) return 0;
+  const bool two_agree = item.votes.count().most_owners > 1;
   return two_agree ? asked_of(s, *s.machines.owner(machine), item) : 1;
-}
-
-// With --redundancy auto, a segment that another follows gets all its votes at once.
-bool may_stand_alone(const Situation& s, const Item& item) {
-  if (s.lone_voters == LoneVoters::kNone || item.needs_all_votes()) return false;
-  return s.lone_voters == LoneVoters::kTrusted || !item.continues();
 }
 
 // All the owner's machines have failed on the item.
@@ -63,12 +57,9 @@ bool is_excluded(const Situation& s, const std::string& owner, const Item& item)
 
 bool may_vote(const Situation& s, const std::string& machine, const Item& item) {
   if (item.excludes(machine) || item.votes.has(machine)) return false;
-  const bool any_owner =
-      !s.items.rules().distinct_owners || item.by_machine || item.votes.disputed();
+  const bool any_owner = !s.items.has_distinct_owners() || item.by_machine || item.votes.disputed();
   if (!any_owner && !brings_an_owner(s, machine, item)) return false;
-  if (s.holders(item).contains(machine)) return false;
-  const bool wants_reference = item.needed < 2 && item.votes.lacks_candidate();
-  return !wants_reference || s.machines.class_of(machine) == nullptr || s.may_be_reference(machine);
+  return !s.holders(item).contains(machine);
 }
 
 bool brings_an_owner(const Situation& s, const std::string& machine, const Item& item) {
@@ -93,7 +84,7 @@ std::string draw_voter(const Situation& s, const Item& item, Rng& rng) {
     if (!may_be_drawn(s, name, item)) continue;
     const bool comes_second = !s.machines.is_reliable(name);
     // Otherwise a false repair would replace an honest voter, perhaps by an accomplice.
-    const bool checks_repair = item.repaired.contains(name) && s.machines.is_reliable(name);
+    const bool checks_repair = item.votes.is_repaired(name) && s.machines.is_reliable(name);
     const size_t turn = checks_repair ? 0 : 1 + 2 * turn_of(s, name, item) + (comes_second ? 1 : 0);
     if (turn > first) continue;
     if (turn < first) names.clear();
@@ -104,7 +95,7 @@ std::string draw_voter(const Situation& s, const Item& item, Rng& rng) {
 }
 
 bool owners_are_exhausted(const Situation& s, const Item& item) {
-  if (!s.items.rules().distinct_owners || item.votes.size() == 0) return false;
+  if (!s.items.has_distinct_owners() || item.votes.size() == 0) return false;
   const auto& able = s.owners.able();
   const bool all_voted =
       s.owners.are_known() && std::all_of(able.begin(), able.end(), [&](const std::string& owner) {
@@ -138,21 +129,42 @@ size_t count_voices(const Situation& s, const std::set<std::string>& machines) {
 }
 
 bool is_answered_alone(const Situation& s, const Item& item) {
-  if (!may_stand_alone(s, item)) return false;
-  const std::set<std::string>& at_it = s.holders(item);
-  return std::any_of(at_it.begin(), at_it.end(), [&](const std::string& machine) {
-    return s.may_answer_alone(machine) && s.may_be_reference(machine);
+  if (item.is_contested() || item.votes.count().was_repaired) return false;
+  if (s.lone_voters != LoneVoters::kTrusted && item.continues()) return false;
+  return std::ranges::any_of(s.holders(item), [&](const std::string& machine) {
+    return s.may_answer_alone(machine) && !s.items.contradictions().contains(machine);
   });
 }
 
-size_t votes_enough(const Situation& s, const Item& item, size_t redundancy) {
-  const bool is_due_for_check = item.is_check && s.lone_voters == LoneVoters::kProven;
-  if (is_due_for_check || !may_stand_alone(s, item)) return redundancy;
-  const auto& votes = item.votes.all();
-  const bool has_trusted = std::any_of(votes.begin(), votes.end(), [&](const Vote& vote) {
-    return s.may_answer_alone(vote.machine) && s.items.rules().may_give(vote.numeric_class);
-  });
-  return has_trusted ? 1 : redundancy;
+bool should_skip_checks(const Situation& s, Instant now, Duration spare) {
+  constexpr double kMuchSlower = 3;
+  if (s.machines.supply.may_return(now)) return false;
+  if (!s.owners.are_many() && s.owners.able().size() < 2 && s.leases.empty() &&
+      s.machines.lent().size() < 2)
+    return true;
+  if (!s.items.demand().required_checks().empty()) return false;
+  const auto speed_of = [&](const std::string& machine) {
+    const auto found = s.machines.speeds.known().find(machine);
+    return found == s.machines.speeds.known().end() ? 0 : found->second.last_speed;
+  };
+  double needed_s = 0;
+  for (const uint32_t index : s.items.demand().lone_checks()) {
+    const Item& item = s.items[index];
+    const Vote& answer = *item.votes.leading();
+    double speed = 0;
+    for (const auto& [name, machine] : s.machines.lent()) {
+      const bool is_at_it = s.holders(item).contains(name) && !item.votes.has(name);
+      if (!is_at_it && !may_vote(s, name, item)) continue;
+      if (kMuchSlower * speed_of(name) >= speed_of(answer.machine)) return false;
+      speed += speed_of(name);
+    }
+    if (speed == 0) return false;
+    const size_t tokens = answer.responses.front().tokens();
+    const size_t cost =
+        item.generates() ? item.text_bytes() + kCheckedTokenCost * tokens : item.bytes;
+    needed_s += static_cast<double>(cost) / speed;
+  }
+  return needed_s > to_seconds(spare);
 }
 
 }  // namespace muster::roles::coordinator

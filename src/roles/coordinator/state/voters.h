@@ -10,8 +10,8 @@ namespace muster::roles::coordinator {
 
 // Who may vote on an item, who is drawn for it, and whether anybody is left. Pure.
 
-// The machine may be asked for one more answer to the item. The last vote is kept for a machine
-// that can give the value; and another machine of an owner who has voted says nothing new, unless
+// The machine may be asked for one more answer to the item. Another
+// machine of an owner who has voted says nothing new, unless
 // the votes so far do not agree.
 bool may_vote(const Situation& situation, const std::string& machine, const Item& item);
 
@@ -47,8 +47,8 @@ size_t count_voices(const Situation& situation, const std::set<std::string>& mac
 // A machine that may answer alone holds the item.
 bool is_answered_alone(const Situation& situation, const Item& item);
 
-// How many agreeing votes are enough for the item now: `redundancy`, or one where a trusted machine
-// has answered alone.
-size_t votes_enough(const Situation& situation, const Item& item, size_t redundancy);
+// Whether the job should end without the checks that its lone answers still wait for. They are all
+// that it has left, and it could spare this much time for them (--redundancy trusted).
+bool should_skip_checks(const Situation& situation, Instant now, Duration spare);
 
 }  // namespace muster::roles::coordinator

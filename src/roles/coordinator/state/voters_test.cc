@@ -54,17 +54,12 @@ TEST_F(VotersTest, EachMachineVotesOnceAndOnlyWhereItIsNotBarred) {
   EXPECT_TRUE(may_vote("f1")) << "that was another item";
 }
 
-TEST_F(VotersTest, TheLastVoteIsKeptForAMachineThatCanGiveTheValue) {
+TEST_F(VotersTest, AMachineOfAnyClassMayGiveTheLastVote) {
   ready({"a1"});
   ready({"b1", "b2"}, "B");
-  arrive({"c1"});
-  EXPECT_TRUE(may_vote("b1")) << "two votes are wanted";
   vote(0, "b2");
-  EXPECT_FALSE(may_vote("b1"));
+  EXPECT_TRUE(may_vote("b1"));
   EXPECT_TRUE(may_vote("a1"));
-  EXPECT_TRUE(may_vote("c1")) << "nobody knows yet of which class it will be";
-  vote(0, "a1", -5);
-  EXPECT_TRUE(may_vote("b1")) << "there is an answer that may be the value";
 }
 
 TEST_F(VotersTest, AnotherMachineOfAnOwnerWhoHasVotedSaysNothingNewUnlessVotesDiffer) {
@@ -282,25 +277,18 @@ class AdaptiveVotersTest : public VotersTest {
  protected:
   AdaptiveVotersTest()
       : VotersTest({.redundancy = 3, .items = 100, .lone_voters = LoneVoters::kProven}) {}
-
-  size_t enough(const Item& item) { return votes_enough(situation(), item, 3); }
 };
 
-TEST_F(AdaptiveVotersTest, OneTrustedAnswerThatMayBeTheValueIsEnough) {
+TEST_F(AdaptiveVotersTest, OneTrustedAnswerOfAnyClassIsEnoughUntilAnotherDiffers) {
   ASSERT_FALSE(item.is_check);
   ready({"a1", "c1"});
   ready({"b1"}, "B");
-  trust("b1");
-  vote(0, "a1");
-  EXPECT_EQ(enough(item), 3u) << "it is not trusted";
   vote(0, "b1");
-  EXPECT_EQ(enough(item), 3u) << "of a class that gives no values";
-  trust("a1");
-  EXPECT_EQ(enough(item), 1u);
-  const Situation others{items, leases, machines, owners, standings};
-  EXPECT_EQ(votes_enough(others, item, 3), 3u) << "--redundancy 3";
+  EXPECT_EQ(item.needed, 2u) << "it is not trusted";
+  trust("b1");
+  EXPECT_TRUE(item.provisional);
   vote(0, "c1", -5);
-  EXPECT_EQ(enough(item), 3u) << "another says otherwise";
+  EXPECT_EQ(item.needed, 2u) << "another says otherwise";
 }
 
 TEST_F(AdaptiveVotersTest, ACheckGetsAllVotesWhoeverAnswers) {
@@ -309,10 +297,53 @@ TEST_F(AdaptiveVotersTest, ACheckGetsAllVotesWhoeverAnswers) {
   size_t checks = 0;
   for (const Item& each : items) {
     vote(each.index(), "a1");
-    EXPECT_EQ(enough(each), each.is_check ? 3u : 1u);
+    EXPECT_EQ(each.needed, each.is_check ? 2u : 0u);
     checks += each.is_check ? 1 : 0;
   }
   EXPECT_GT(checks, 0u);
+}
+
+// a1 is trusted and has answered all 100 items. b1 could check them.
+class TrustedVotersTest : public VotersTest {
+ protected:
+  TrustedVotersTest() : VotersTest({.items = 100, .lone_voters = LoneVoters::kTrusted}) {
+    ready({"a1", "b1", "c1"});
+    (void)machines.trust.set_listed({"a1"});
+    for (const Item& each : items) vote(each.index(), "a1");
+  }
+  void do_required_checks() {
+    for (const uint32_t index : ItemIndices(items.demand().required_checks())) vote(index, "b1");
+  }
+  bool skips_checks(Duration spare) { return should_skip_checks(situation(), now, spare); }
+};
+
+TEST_F(TrustedVotersTest, TheFirstFiveAnswersAreCheckedHoweverSlowTheOthersAre) {
+  EXPECT_EQ(items.demand().required_checks(), (ItemIndices{0, 1, 2, 3, 4}));
+  measure("a1", 1'000'000);
+  for (const char* machine : {"b1", "c1"}) measure(machine, 1);
+  EXPECT_FALSE(skips_checks({}));
+  do_required_checks();
+  ASSERT_FALSE(items.demand().lone_checks().empty());
+  EXPECT_TRUE(skips_checks(seconds(10)));
+  EXPECT_FALSE(skips_checks(seconds(10'000))) << "they would add little to the job's time";
+}
+
+TEST_F(TrustedVotersTest, ChecksByAMachineOfSimilarSpeedAreWaitedFor) {
+  do_required_checks();
+  measure("a1", 2);
+  for (const char* machine : {"b1", "c1"}) measure(machine, 1);
+  EXPECT_FALSE(skips_checks({}));
+}
+
+TEST_F(TrustedVotersTest, ACheckThatDiffersReopensTheLoneAnswersUntilItIsDecided) {
+  const size_t provisional = items.demand().provisional();
+  ASSERT_GT(provisional, 80u);
+  vote(0, "b1", -5);
+  EXPECT_EQ(items.demand().provisional(), 0u);
+  EXPECT_EQ(items.demand().wanting().size(), 100u);
+  vote(0, "c1");
+  settle(0);
+  EXPECT_EQ(items.demand().provisional(), provisional);
 }
 
 }  // namespace

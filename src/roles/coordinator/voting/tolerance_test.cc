@@ -4,12 +4,10 @@
 
 #include <gtest/gtest.h>
 
-#include "roles/coordinator/state/judging.h"
+#include "roles/coordinator/voting/decision.h"
 
 namespace muster::roles::coordinator {
 namespace {
-
-VotingRules rules() { return {.classes = {"approximate"}}; }
 
 // The machine's name starts with its owner's. Each response has one token.
 Vote vote(const std::string& machine, double tolerance, const std::vector<double>& values = {-1}) {
@@ -26,18 +24,17 @@ Vote vote(const std::string& machine, double tolerance, const std::vector<double
   return out;
 }
 
-ItemVotes votes_of(const std::vector<Vote>& all) {
-  ItemVotes votes;
-  for (const Vote& one : all) votes.add(one, rules());
-  votes.check(rules());
-  return votes;
+VoteCount count_of(const std::vector<Vote>& all, const VotingRules& rules = {}) {
+  return decide({all}, rules);
 }
 
-// An item that the first of these votes gave the value.
-Item settled(const std::vector<Vote>& all) {
-  Item item{.votes = votes_of(all), .value = all.front(), .votes_at_settling = 2};
-  item.value.tolerance = item.votes.tolerance();
-  return item;
+// How a further vote is judged once the first of `earlier` has given the value.
+Judgement judge_after(const std::vector<Vote>& earlier, const Vote& further) {
+  Vote value = earlier.front();
+  value.tolerance = count_of(earlier).tolerance;
+  Ballot ballot{earlier};
+  ballot.votes.push_back(further);
+  return decide(ballot, {}, {&value, 2}).judge(ballot.votes.back());
 }
 
 TEST(Tolerance, IsTheLowerMedianOfTheMeasurements) {
@@ -57,60 +54,56 @@ TEST(Tolerance, IsTheLowerMedianOfTheMeasurements) {
        {vote("a1", 99), vote("a2", 99), vote("a3", 99), vote("b", 0.1), vote("c", 0.12)},
        0.12},
   };
-  for (const Case& one : cases)
-    EXPECT_EQ(votes_of(one.votes).tolerance(), one.tolerance) << one.name;
+  for (const Case& one : cases) EXPECT_EQ(count_of(one.votes).tolerance, one.tolerance) << one.name;
 }
 
 TEST(Tolerance, ScalesWithTheTokens) {
-  EXPECT_TRUE(votes_of({vote("a", 0.1, {-1}), vote("b", 0.1, {-1.19})}).settled_by(2, rules()));
-  EXPECT_FALSE(votes_of({vote("a", 0.1, {-1}), vote("b", 0.1, {-1.21})}).settled_by(2, rules()));
+  EXPECT_EQ(count_of({vote("a", 0.1, {-1}), vote("b", 0.1, {-1.19})}).missing, 0U);
+  EXPECT_EQ(count_of({vote("a", 0.1, {-1}), vote("b", 0.1, {-1.21})}).missing, 1U);
 }
 
 TEST(NearTie, GetsAThirdVoteThatDecidesAndNobodyIsCharged) {
   const Vote honest = vote("a", 0.1, {-1, -1.1}), swapper = vote("b", 0.1, {-1.1, -1});
   const Vote third = vote("c", 0.1, {-1.02, -1.08});
-  ItemVotes votes = votes_of({honest, swapper});
-  EXPECT_FALSE(votes.settled_by(2, rules()));
-  EXPECT_EQ(votes.wanted(2), 1U);
-  votes.add(third, rules());
-  const auto winners = votes.settled_by(2, rules());
-  ASSERT_TRUE(winners);
-  for (const Vote* winner : *winners) EXPECT_NE(winner->machine, "b");
-  EXPECT_TRUE(judgement_of(settled({honest, swapper, third}), swapper).agrees);
+  EXPECT_EQ(count_of({honest, swapper}).missing, 1U);
+  EXPECT_FALSE(count_of({honest, swapper}).is_contradicted);
+  const Ballot ballot{{honest, swapper, third}};
+  const Decision decision = decide(ballot, {});
+  ASSERT_EQ(decision.missing, 0U);
+  for (const Vote* winner : decision.supporters) EXPECT_NE(winner->machine, "b");
+  EXPECT_TRUE(judge_after({honest, third}, swapper).agrees);
 }
 
 TEST(NearTie, SettlesWhenNobodyElseCanVoteOrThreeVotesDiffer) {
   const Vote a = vote("a", 0.1, {-1, -1.1, -1.1}), b = vote("b", 0.1, {-1.1, -1, -1.1});
-  ItemVotes votes = votes_of({a, b});
-  votes.accept_near_ties(rules());
-  EXPECT_TRUE(votes.settled_by(2, rules()));
-  EXPECT_TRUE(votes_of({a, b, vote("c", 0.1, {-1.1, -1.1, -1})}).settled_by(2, rules()));
+  EXPECT_EQ(count_of({a, b}, {.accepts_near_ties = true}).missing, 0U);
+  EXPECT_EQ(count_of({a, b, vote("c", 0.1, {-1.1, -1.1, -1})}).missing, 0U);
 }
 
 TEST(Judging, ASwapBeyondTheToleranceIsOutvotedWhateverItClaims) {
-  const Item item = settled({vote("a", 0.1, {-1, -2}), vote("b", 0.1, {-1.05, -2})});
+  const std::vector<Vote> earlier = {vote("a", 0.1, {-1, -2}), vote("b", 0.1, {-1.05, -2})};
   for (const double claimed : {0.0, 0.1, 99.0}) {
-    EXPECT_TRUE(judgement_of(item, vote("c", claimed, {-2, -1})).is_outvoted) << claimed;
+    EXPECT_TRUE(judge_after(earlier, vote("c", claimed, {-2, -1})).is_outvoted) << claimed;
   }
 }
 
 TEST(Judging, AValueAtTheEdgeOfTheToleranceGetsNoHonestMachineCharged) {
-  const Item item = settled({vote("liar", 0.1, {-1.19}), vote("a", 0.1, {-1})});
-  const Judgement judgement = judgement_of(item, vote("b", 0.1, {-0.9}));
+  const std::vector<Vote> earlier = {vote("liar", 0.1, {-1.19}), vote("a", 0.1, {-1})};
+  const Judgement judgement = judge_after(earlier, vote("b", 0.1, {-0.9}));
   EXPECT_FALSE(judgement.agrees);
   EXPECT_FALSE(judgement.is_outvoted);
 }
 
 TEST(Judging, ALoweredToleranceDoesNotApplyToALaterVote) {
-  const Item item = settled({vote("a", 0.1, {-1}), vote("liar", 0, {-1})});
-  EXPECT_TRUE(judgement_of(item, vote("b", 0.1, {-1.1})).agrees);
+  const std::vector<Vote> earlier = {vote("a", 0.1, {-1}), vote("liar", 0, {-1})};
+  EXPECT_TRUE(judge_after(earlier, vote("b", 0.1, {-1.1})).agrees);
 }
 
 TEST(Judging, WorkersThatMeasureNothingOutvoteOnlyBeyondABound) {
-  const Item item = settled({vote("a", 0, {-1}), vote("b", 0, {-1})});
-  EXPECT_FALSE(judgement_of(item, vote("c", 1e-3, {-1.001})).is_outvoted);
-  EXPECT_TRUE(judgement_of(item, vote("c", 0, {-1.001})).is_outvoted);
-  EXPECT_TRUE(judgement_of(item, vote("c", 99, {-1.03})).is_outvoted);
+  const std::vector<Vote> earlier = {vote("a", 0, {-1}), vote("b", 0, {-1})};
+  EXPECT_FALSE(judge_after(earlier, vote("c", 1e-3, {-1.001})).is_outvoted);
+  EXPECT_TRUE(judge_after(earlier, vote("c", 0, {-1.001})).is_outvoted);
+  EXPECT_TRUE(judge_after(earlier, vote("c", 99, {-1.03})).is_outvoted);
 }
 
 }  // namespace

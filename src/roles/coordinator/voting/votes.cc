@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdio>
+#include <tuple>
 
-#include "base/check.h"
 #include "roles/coordinator/voting/list_votes.h"
 #include "wire/generation_limits.h"
 
@@ -89,27 +89,11 @@ std::string list_difference(const pb::Response& odd, const pb::Response& others)
   return text;
 }
 
-std::set<std::string> owners_of(const ItemVotes::Candidate& votes) {
-  std::set<std::string> owners;
-  for (const Vote* vote : votes) owners.insert(vote->owner);
-  return owners;
-}
-
-// How many of them have a vote that `counts`. Votes are few: each is held against those before it.
-size_t count_owners(
-    const std::vector<const Vote*>& votes,
-    bool (*counts)(const Vote*) = [](const Vote*) { return true; }) {
-  size_t owners = 0;
-  for (auto vote = votes.begin(); vote != votes.end(); ++vote) {
-    const auto is_his = [&](const Vote* one) {
-      return counts(one) && one->owner == (*vote)->owner;
-    };
-    owners += counts(*vote) && std::none_of(votes.begin(), vote, is_his) ? 1 : 0;
-  }
-  return owners;
-}
-
 }  // namespace
+
+bool Vote::precedes(const Vote& other) const {
+  return std::tie(other.is_reused, turn, digest) < std::tie(is_reused, other.turn, other.digest);
+}
 
 bool Vote::took_draft() const {
   return std::find(drafts.begin(), drafts.end(), text) != drafts.end();
@@ -125,6 +109,23 @@ bool Vote::refuted(uint64_t other_text) const {
   return rejected(other_text) &&
          std::none_of(repairable.begin(), repairable.end(),
                       [&](uint32_t i) { return i < drafts.size() && drafts[i] == other_text; });
+}
+
+uint64_t tokens_hash(const pb::Response& response) {
+  pb::Draft draft;
+  *draft.mutable_token_ids() = response.token_ids();
+  const Digest digest = sha256(draft.SerializeAsString());
+  uint64_t hash = 0;
+  for (const char byte : digest.view().substr(0, sizeof hash)) {
+    hash = hash << 8 | static_cast<unsigned char>(byte);
+  }
+  return hash;
+}
+
+uint64_t text_of(const Vote& vote) {
+  if (vote.text != 0 || vote.responses.empty() || !is_generation(vote.responses.front()))
+    return vote.text;
+  return tokens_hash(vote.responses.whole().front());
 }
 
 bool is_same_model(const Vote& a, const Vote& b) {
@@ -144,6 +145,12 @@ bool agree(const Vote& a, const Vote& b, double tolerance) {
       return exactly ? agree_exactly(x, y) : agree_nearly(x, y, tolerance);
     });
   });
+}
+
+bool contradicts(const Vote& a, const Vote& b, double tolerance) {
+  const uint64_t of_a = text_of(a), of_b = text_of(b);
+  if (of_a != of_b && is_same_model(a, b)) return a.refuted(of_b) || b.refuted(of_a);
+  return !agree(a, b, tolerance);
 }
 
 std::optional<uint32_t> first_different_token(const pb::Response& a, const pb::Response& b) {
@@ -168,10 +175,6 @@ Deviation deviation(const Vote& vote, const Vote& value, double tolerance) {
     out.allowed = exactly ? 0 : allowed_difference(b[i], tolerance);
   }
   return out;
-}
-
-bool VotingRules::may_give(const std::string& numeric_class) const {
-  return std::find(classes.begin(), classes.end(), numeric_class) != classes.end();
 }
 
 std::string difference(const Vote& odd_vote, const Vote& other_votes) {
@@ -206,168 +209,6 @@ std::string difference(const Vote& odd_vote, const Vote& other_votes) {
                 digits, odd[most].loglikelihood(), odd[most].is_greedy() ? " greedy" : "", digits,
                 others[most].loglikelihood(), others[most].is_greedy() ? " greedy" : "");
   return text;
-}
-
-ItemVotes::Added ItemVotes::add(Vote vote, const VotingRules& rules) {
-  if (machines_.contains(vote.machine)) return Added::kRepeat;
-  const bool gives_a_value = lacks_candidate() && rules.may_give(vote.numeric_class);
-  if (votes_.size() >= kMostKept && !gives_a_value) return Added::kTooMany;
-  vote.arrival = arrivals_++;
-  machines_.insert(vote.machine);
-  const auto place = std::find_if(votes_.begin(), votes_.end(),
-                                  [&](const Vote& v) { return v.digest > vote.digest; });
-  votes_.insert(place, std::move(vote));
-  recount(rules);
-  return Added::kNew;
-}
-
-bool ItemVotes::distrust(const std::string& machine, const VotingRules& rules) {
-  machines_.insert(machine);
-  const auto before = votes_.size();
-  std::erase_if(votes_, [&](const Vote& vote) { return vote.machine == machine; });
-  if (votes_.size() == before) return false;
-  recount(rules);
-  return true;
-}
-
-void ItemVotes::withdraw(const std::string& machine, const VotingRules& rules) {
-  distrust(machine, rules);
-  machines_.erase(machine);
-}
-
-void ItemVotes::recount(const VotingRules& rules) {
-  Candidate all;
-  all.reserve(votes_.size());
-  for (const Vote& vote : votes_) all.push_back(&vote);
-  tolerance_ = tolerance_of(all);
-  choices_must_match_ = !near_ties_accepted_ && (votes_.size() < 3 || has_pair_with_same_choices());
-  most_owners_ = 0;
-  for (const Vote& vote : votes_) {
-    most_owners_ = std::max(most_owners_, count_owners(agreeing_with(vote)));
-  }
-  verdict_ = counted(rules);
-}
-
-void ItemVotes::accept_late(const VotingRules& rules) {
-  for (Vote& vote : votes_) vote.is_late = false;
-  recount(rules);
-}
-
-void ItemVotes::accept_near_ties(const VotingRules& rules) {
-  near_ties_accepted_ = true;
-  recount(rules);
-}
-
-bool ItemVotes::has_pair_with_same_choices() const {
-  for (auto a = votes_.begin(); a != votes_.end(); ++a) {
-    for (auto b = votes_.begin(); b != a; ++b) {
-      if (a->choices == b->choices && agree(*a, *b, tolerance_)) return true;
-    }
-  }
-  return false;
-}
-
-const Vote* ItemVotes::find(const std::string& machine) const {
-  const auto found = std::find_if(votes_.begin(), votes_.end(),
-                                  [&](const Vote& vote) { return vote.machine == machine; });
-  return found == votes_.end() ? nullptr : &*found;
-}
-
-bool ItemVotes::has_reused(const std::string& machine) const {
-  const Vote* vote = find(machine);
-  return vote != nullptr && vote->is_reused;
-}
-
-bool ItemVotes::has_owner(const std::string& owner) const {
-  return std::any_of(votes_.begin(), votes_.end(),
-                     [&](const Vote& vote) { return vote.owner == owner; });
-}
-
-size_t ItemVotes::count(const Candidate& votes, const VotingRules& rules) const {
-  const auto is_in_time = [](const Vote* vote) { return !vote->is_late; };
-  const bool by_owner = rules.distinct_owners || count_owners(votes) < most_owners_;
-  if (by_owner) return count_owners(votes, is_in_time);
-  return static_cast<size_t>(std::count_if(votes.begin(), votes.end(), is_in_time));
-}
-
-ItemVotes::Candidate ItemVotes::agreeing_with(const Vote& candidate) const {
-  Candidate with;
-  with.reserve(votes_.size());
-  with.push_back(&candidate);
-  for (const Vote& vote : votes_) {
-    if (&vote == &candidate || (choices_must_match_ && vote.choices != candidate.choices)) continue;
-    if (agree(candidate, vote, tolerance_)) with.push_back(&vote);
-  }
-  return with;
-}
-
-std::set<std::set<std::string>> ItemVotes::leading_owners() const {
-  size_t most = 0;
-  std::set<std::set<std::string>> leading;
-  for (const Vote& vote : votes_) {
-    const Candidate with = agreeing_with(vote);
-    if (with.size() < most) continue;
-    if (with.size() > most) leading.clear();
-    most = with.size();
-    leading.insert(owners_of(with));
-  }
-  return leading;
-}
-
-std::string ItemVotes::leading_class(const VotingRules& rules) const {
-  std::string leading;
-  size_t most = 0;
-  for (const Vote& vote : votes_) {
-    const size_t votes = count(agreeing_with(vote), rules);
-    if (votes < most || (votes == most && !leading.empty() && vote.numeric_class >= leading)) {
-      continue;
-    }
-    most = votes;
-    leading = vote.numeric_class;
-  }
-  return leading;
-}
-
-ItemVotes::Verdict ItemVotes::counted(const VotingRules& rules) const {
-  Verdict verdict;
-  size_t of_candidates = 0, of_all = 0, most_together = 0;
-  for (const Vote& vote : votes_) {
-    const Candidate with = agreeing_with(vote);
-    const size_t votes = count(with, rules);
-    of_all = std::max(of_all, votes);
-    most_together = std::max(most_together, with.size());
-    if (!rules.may_give(vote.numeric_class)) continue;
-    verdict.lacks_candidate = false;
-    of_candidates = std::max(of_candidates, votes);
-  }
-  verdict.support = verdict.lacks_candidate ? of_all : of_candidates;
-  verdict.outvotes_candidates = !verdict.lacks_candidate && of_all > of_candidates;
-  verdict.disputed = most_together < votes_.size();
-  return verdict;
-}
-
-void ItemVotes::check(const VotingRules& rules) const {
-  MUSTER_CHECK(counted(rules) == verdict_);
-  for (const Vote& vote : votes_) MUSTER_CHECK(machines_.contains(vote.machine));
-}
-
-std::optional<ItemVotes::Candidate> ItemVotes::settled_by(size_t enough,
-                                                          const VotingRules& rules) const {
-  for (const std::string& numeric_class : rules.classes) {
-    Candidate best;
-    for (const Vote& vote : votes_) {
-      if (vote.numeric_class != numeric_class) continue;
-      Candidate with = agreeing_with(vote);
-      if (count(with, rules) > count(best, rules)) best = std::move(with);
-    }
-    if (!best.empty() && count(best, rules) >= enough) return best;
-  }
-  return std::nullopt;
-}
-
-size_t ItemVotes::wanted(size_t enough) const {
-  const size_t more = enough > verdict_.support ? enough - verdict_.support : 0;
-  return lacks_candidate() ? std::max<size_t>(1, more) : more;
 }
 
 }  // namespace muster::roles::coordinator

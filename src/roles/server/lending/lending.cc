@@ -158,14 +158,6 @@ class JobChooser {
   std::vector<VotingGroup> groups_;
 };
 
-// As in pb::Lend. There are too few machines to give each job one more than its votes.
-bool is_grouped(const Situation& pool, const pb::JobRow& job, size_t elsewhere) {
-  const size_t lent = pool.loans.lent(job.job()).size(), votes = votes_per_item(job);
-  if (lent == 0 || lent > votes) return false;
-  const size_t jobs = pool.jobs.running(job.researcher());
-  return jobs > 1 && jobs * (votes + 1) > lent + elsewhere;
-}
-
 // Who has the fewest, of those that want more and could use one that is free; null: nobody.
 Wish* neediest(const Situation& pool, DownloadTurns& turns, const std::vector<Free>& free,
                std::vector<Wish>& wishes) {
@@ -343,7 +335,6 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
   }
   lend.set_many_owners(owners.size() > 1);
   lend.set_elsewhere(elsewhere);
-  lend.set_is_grouped(is_grouped(pool, job, elsewhere));
   if (owners.empty()) lend.set_nobody_can(why_nobody_can(pool, job.model()));
   std::set<std::string> retiring = pool.loans.recalled(job.job());
   if (lent.contains(pool.view.retiring())) retiring.insert(pool.view.retiring());

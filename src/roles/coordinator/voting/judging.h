@@ -1,6 +1,9 @@
 #pragma once
 
-#include "roles/coordinator/state/items.h"
+#include <span>
+
+#include "eval/item.h"
+#include "roles/coordinator/voting/votes.h"
 
 namespace muster::roles::coordinator {
 
@@ -17,16 +20,15 @@ struct Judgement {
   bool is_charged = false;
 };
 
-// `item` is settled; `vote` may be one of its votes, or a new one. Pure.
+// Use Decision::judge(). `value` has the item's tolerance, and `support` of the standing votes have
+// settled it.
 //
 // The value may come from a machine that used up the whole tolerance, which can put an honest vote
 // beyond it. So a vote is outvoted only if it also disagrees with every vote that supports the
 // value. A vote for other generated tokens is outvoted only if it rejected the settled tokens as a
 // draft, or if all votes for those rejected its own.
-Judgement judgement_of(const Item& item, const Vote& vote);
-
-// Whether a new vote differs from another machine's by more than either's tolerance or a near tie.
-bool contradicts_a_vote(const Item& item, const Vote& vote);
+Judgement judgement_of(const Vote& vote, std::span<const Vote* const> standing, const Vote& value,
+                       size_t support);
 
 // What Vote::choices holds for these responses to the item.
 uint64_t choices_of(const eval::Item& item, const std::vector<pb::Response>& responses);
