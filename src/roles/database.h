@@ -118,8 +118,8 @@ struct FoundJobs {
   std::vector<pb::TaskMarks> marks;            // A task each, in order of their names.
   pb::ItemChunk chunk;                         // Of the one task that was asked for.
   JobHistory history{};  // With kWithAllRuns, `rows` has the job's runs in order, abridged.
-  // With kWithLatestRun: the run has answers with one vote, and another may have contradicted them.
-  bool has_later_dispute = false;
+  // With kWithLatestRun: votes on its model have disagreed in a later run.
+  bool may_be_contradicted = false;
 };
 struct JobsFound {
   uint64_t call = 0;

@@ -327,6 +327,14 @@ bool Simulation::is_crawler(const NodePlan& node) {
   return node.per_item >= kCrawlersHold || std::ranges::count(node.acts, Act::kOnlyProgress) > 0;
 }
 
+bool Simulation::has_one_honest_owner() const {
+  std::set<std::string> owners;
+  for (const NodePlan& node : plan_.nodes) {
+    if (node.healthy && node.name.starts_with('w')) owners.insert(node.owner);
+  }
+  return owners.size() == 1;
+}
+
 Duration Simulation::ends_within() const {
   const bool crawls = std::ranges::any_of(plan_.nodes, is_crawler);
   int64_t runs = 0;
@@ -386,6 +394,9 @@ Simulation::Verdict Simulation::run() {
   const auto run_next = [&] {
     if (world_.agenda.run_next(limit)) return true;
     limit = plan_.healed + ends_within() + time_for_contested_segments();
+    // Each item then waits for an intruder's vote, so the job only has to keep settling items.
+    if (!intruders_.empty() && has_one_honest_owner())
+      limit = std::clamp(last_settled_ + seconds(120), limit, limit + 4 * kEndsWithin);
     return world_.agenda.run_next(limit);
   };
   bool over = false;
@@ -469,13 +480,14 @@ void Simulation::on_send(const Node& node, const pb::Envelope& envelope) {
   if (!node.insider) count_words(envelope.GetCachedSize());
   if (envelope.has_grant()) {
     ledger_.on_grant(node, envelope);
-    note_segments_of_crawler(envelope);
+    if (!node.insider) note_segments_of_crawler(envelope);
   }
   records_fed_ += static_cast<uint64_t>(envelope.feed().records_size());
   if (node.insider) hear_intruder(envelope);
   note_objection(node, envelope);
   if (envelope.has_put_done()) {
     for (const KnownRecord* known : ledger_.on_put_done(node, envelope.put_done())) {
+      if (known->record.has_settled()) last_settled_ = world_.now();
       if (trace_ != nullptr && known->record.has_settled()) {
         trace(node, "ACKNOWLEDGED settled item " + std::to_string(known->record.settled().item()) +
                         " epoch " + std::to_string(known->record.epoch()) + " value " +

@@ -68,6 +68,7 @@ class Simulation final : private Observer {
   [[nodiscard]] int64_t honest_machines(const Researcher& researcher, Duration before_end);
   [[nodiscard]] bool lacked_honest_voters(const Researcher& researcher);
   [[nodiscard]] Duration time_for_crashes(bool crawls) const;
+  [[nodiscard]] bool has_one_honest_owner() const;
   [[nodiscard]] Duration ends_within() const;
   [[nodiscard]] static bool is_crawler(const NodePlan& node);
   void note_segments_of_crawler(const pb::Envelope& envelope);
@@ -89,7 +90,7 @@ class Simulation final : private Observer {
   std::set<std::pair<wire::RunKey, uint32_t>> segments_of_crawlers_;
   std::vector<std::unique_ptr<Checker>> checkers_;
   std::vector<std::unique_ptr<Researcher>> researchers_;
-  Instant begun_;
+  Instant begun_, last_settled_;
   uint64_t digest_ = 0;
   uint64_t records_fed_ = 0;
   Instant said_since_{};

@@ -7,8 +7,8 @@
 #include "base/overloaded.h"
 #include "io/database/accounts/mail_rows.h"
 #include "io/database/connection/execute_once.h"
+#include "io/database/jobs/answer_rows.h"
 #include "io/database/jobs/item_rows.h"
-#include "io/database/jobs/open_answers.h"
 #include "io/database/jobs/reason_paths.h"
 #include "io/database/jobs/revise_job.h"
 #include "io/database/jobs/voter_rows.h"
@@ -206,8 +206,8 @@ Result<roles::FoundJobs> ServerTables::job_with_history(const roles::FindJobs& f
   roles::FoundJobs found;
   MUSTER_TRY(found.rows, read<pb::JobRow>({where, "run", {find.named}, SIZE_MAX, has_all}));
   found.history = read_history(connection_.session(), find.named);
-  found.has_later_dispute = !has_all && !found.rows.empty() &&
-                            has_later_dispute(connection_.session(), found.rows.front());
+  found.may_be_contradicted = !has_all && !found.rows.empty() &&
+                              may_be_contradicted(connection_.session(), found.rows.front());
   return found;
 }
 

@@ -317,7 +317,7 @@ void Calls::accept_as(Instant now, const pb::Envelope& call, const std::string& 
   }
   if (latest != nullptr &&
       (began(*latest, submit) ||
-       (!found->has_later_dispute && stands_for(pool_, *latest, submit.request()))))
+       (!found->may_be_contradicted && stands_for(pool_, *latest, submit.request()))))
     return attach(call, *latest, effects);
   const pb::ModelPin pin = pin_for_tasks(submit.request());
   // After a restart of the server the machines may not all be back yet.

@@ -43,7 +43,12 @@ bool can_correct_scores(const Situation& pool, const pb::JobRow& run) {
 bool is_result_sufficient(const Situation& pool, const pb::JobRow& run) {
   if (run.state() != pb::JOB_STATE_DONE || can_correct_scores(pool, run)) return false;
   if (std::ranges::any_of(run.result().tasks(), wire::has_cache_cuts)) return false;
-  uint32_t least = UINT32_MAX;
+  const auto has_no_check = [](const pb::TaskResult& task) {
+    return task.items_trusted_alone() == task.items();
+  };
+  const bool is_unchecked =
+      run.request().trusted_alone() && std::ranges::all_of(run.result().tasks(), has_no_check);
+  uint32_t least = is_unchecked ? 1 : UINT32_MAX;
   for (const pb::TaskResult& task : run.result().tasks()) {
     // With --redundancy auto or trusted, single votes are what the user asked for.
     const int64_t unwanted =

@@ -187,6 +187,9 @@ class ViewIsWhole final : public Checker {
   void at_end() override {
     const pb::View& view = world_.node("server").database.view;
     if (trusted_stores() < 2) return;  // Others may have to wait, for longer each time.
+    // No other machine can get the records from an intruder that is the only member.
+    const Node* only = view.members_size() == 1 ? world_.find(view.members(0).machine()) : nullptr;
+    if (only != nullptr && only->insider) return;
     if (view.members_size() != 2 || view.joiners_size() != 0) {
       wrong("the view has " + std::to_string(view.members_size()) + " members and " +
             std::to_string(view.joiners_size()) + " joiners");

@@ -37,7 +37,8 @@ ReuseScope reuse_scope(const pb::JobRow& row) {
   ReuseScope scope{.model = to_hex(hasher.finish().substr(0, 16))};
   // A public run that reused a private run's answers would reveal it, even if one user owns both.
   const char* kind = row.request().is_private() ? "private:" : "user:";
-  scope.submitter = kind + muster::key_of(row.researcher());
+  scope.researcher = muster::key_of(row.researcher());
+  scope.submitter = kind + scope.researcher;
   scope.audience = is_public_run(row) ? ReuseScope::kEveryone : scope.submitter;
   return scope;
 }

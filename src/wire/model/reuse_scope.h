@@ -12,8 +12,9 @@ struct ReuseScope {
   std::string model;
   // Who may reuse them: kEveryone, or the same value as `submitter`.
   std::string audience;
-  // Identifies the run's researcher. All operators count as one.
+  // Identifies the run's researcher, and whether the run is private. All operators count as one.
   std::string submitter;
+  std::string researcher;  // The same for private and public runs.
 
   static constexpr const char* kEveryone = "everyone";
 };

@@ -58,6 +58,27 @@ class Disputes(unittest.TestCase):
         self.pool.ask("machine", "quarantine", faulty)
         self.assertEqual(self.run_job("--redundancy", "1")[:2], (0, 1.0))
 
+    def test_a_repeated_command_gets_the_answers_that_have_outvoted_its_own(self) -> None:
+        self.ask(6)
+        token = self.pool.up(WRONG)
+        self.assertEqual(self.run_job("--redundancy", "1")[:2], (0, 0.0))
+        for _ in range(2):
+            self.pool.add(QUICK, token)
+        self.assertEqual(self.run_job()[:2], (0, 1.0))
+        self.assertEqual(self.run_job("--redundancy", "1")[:2], (0, 1.0))
+        self.assertIn('"run":2', self.pool.muster("jobs", "--json").stdout.replace(" ", ""))
+        self.run_job("--redundancy", "1")
+        self.assertNotIn('"run":3', self.pool.muster("jobs", "--json").stdout.replace(" ", ""))
+
+    def test_a_trusted_job_without_checks_says_so_and_gets_them_when_it_is_repeated(self) -> None:
+        self.ask(20)
+        token = self.pool.up(WRONG, "--redundancy", "trusted")
+        self.pool.add(QUICK, token).stop()
+        run = self.pool.begin_run("--llm_name", NEOX, "--tasks", str(self.questions), "--quorum_wait", "1")
+        self.assertRegex("\n".join(run.end()[1:]), r"0 of \d+ checks of trusted machines")
+        self.pool.add(QUICK, token)
+        self.assert_disputed()
+
     def test_trusted_machines_check_each_other(self) -> None:
         self.ask(100)
         token = self.pool.up(QUICK, "--redundancy", "trusted")

@@ -10,6 +10,7 @@
 #include "base/digest.h"
 #include "io/database/connection/dialect.h"
 #include "io/database/jobs/chunk_rows.h"
+#include "io/database/jobs/item_rows.h"
 #include "io/database/jobs/open_answers.h"
 #include "io/database/jobs/voter_rows.h"
 #include "roles/open_votes.h"
@@ -95,7 +96,7 @@ class StoredAnswers {
   // A single vote stands in for a revoked answer only if it is newer, since it may have been
   // outvoted.
   Answer find(const std::string& digest, bool accepts_single_vote = true) {
-    const Answer confirmed = read(digest, AnswerKind::kConfirmed);
+    Answer confirmed = read(digest, AnswerKind::kConfirmed);
     if (confirmed.is_usable() || !accepts_single_vote) return confirmed;
     const Answer single = read(digest, AnswerKind::kSingleVote);
     return single.item != nullptr && single.at_ms >= confirmed.at_ms ? single : confirmed;
@@ -152,10 +153,13 @@ std::optional<pb::ItemResult> best_answer(const StoredAnswers::Answer& settled, 
                                           const std::string& digest) {
   std::optional<pb::ItemResult> answer;
   if (settled.is_usable()) answer = roles::reusable_part(*settled.item, settled.is_own);
-  if (answer && answer_kind(*settled.item) == AnswerKind::kConfirmed) return answer;
-  pb::ItemResult found = open.find(digest, answer ? &settled.run : nullptr);
-  if (found.open_votes().empty()) return answer;
-  if (answer) found.mutable_dissent()->Swap(answer->mutable_dissent());
+  const bool is_confirmed = answer && answer_kind(*settled.item) == AnswerKind::kConfirmed;
+  if (is_confirmed && settled.is_own) return answer;
+  std::optional<OpenAnswers::Settled> where;
+  if (answer) where = {settled.run, is_confirmed ? settled.at_ms : 0};
+  pb::ItemResult found = open.find(digest, where);
+  if (found.open_votes().empty() || (is_confirmed && !has_dispute(found))) return answer;
+  if (answer && !is_confirmed) found.mutable_dissent()->Swap(answer->mutable_dissent());
   return found;
 }
 
@@ -260,6 +264,31 @@ Result<pb::FindAnswersReply> find_answers(soci::session& sql, const pb::JobRow& 
     reply.set_looked_up(static_cast<uint32_t>(i) + 1);
   }
   return reply;
+}
+
+bool may_be_contradicted(soci::session& sql, const pb::JobRow& run) {
+  const wire::ReuseScope scope = wire::reuse_scope(run);
+  const std::string everyone = wire::ReuseScope::kEveryone;
+  std::string job;
+  long long number = 0;
+  soci::statement rows =
+      (sql.prepare << "SELECT DISTINCT job, run FROM answers WHERE model_key = "
+                   << model_key_literal(sql, scope) << " AND at_ms >= " << run.accepted_at_ms()
+                   << " AND owner IN (:everyone, :submitter)",
+       soci::use(everyone), soci::use(scope.submitter), soci::into(job), soci::into(number));
+  rows.execute();
+  std::set<wire::RunKey> later;
+  while (rows.fetch()) later.insert({job, static_cast<uint32_t>(number)});
+  later.erase(wire::run_key(run));
+  const auto has_disagreed = [](char mark) {
+    return (wire::marks_of(mark) & wire::item_mark::kDisagreed) != 0;
+  };
+  for (const wire::RunKey& other : later) {
+    for (const pb::TaskMarks& task : read_marks(sql, other.job, other.run)) {
+      if (std::ranges::any_of(task.marks(), has_disagreed)) return true;
+    }
+  }
+  return has_later_dispute(sql, run);
 }
 
 }  // namespace muster::io

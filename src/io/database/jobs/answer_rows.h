@@ -43,4 +43,8 @@ Result<pb::FindAnswersReply> find_answers(soci::session& sql, const pb::JobRow& 
                                           const pb::FindAnswers& asked,
                                           AnswerSource source = AnswerSource::kAnyRun);
 
+// Whether votes on the model of this finished run have disagreed in a later one. A new run then
+// finds out whether that concerns its items.
+bool may_be_contradicted(soci::session& sql, const pb::JobRow& run);
+
 }  // namespace muster::io

@@ -222,6 +222,20 @@ TEST_P(AnswerRowsTest, ADisputeComesBeforeASingleVoteUntilForceOrTwoVotesEndIt) 
   EXPECT_FALSE(has_later_dispute(connection_->session(), forced));
 }
 
+TEST_P(AnswerRowsTest, ALaterDisputeComesBeforeTwoVotesAlsoFromAPrivateRun) {
+  settle(run_of("a1", "first"), {2});
+  pb::JobRow hidden = run_of("a2", "first");
+  hidden.mutable_request()->set_is_private(true);
+  begin(hidden, pb::JOB_STATE_FAILED);
+  save_votes(hidden, {open_votes(0, {-1, -9})});
+  const pb::FindAnswersReply own = find(run_of("b3", "first"));
+  ASSERT_EQ(own.found_size(), 1) << "its other votes stay private";
+  EXPECT_TRUE(has_dispute(own.found(0)));
+  EXPECT_FALSE(has_dispute(find(run_of("b3", "second")).found(0)));
+  settle(run_of("a4", "first"), {2});
+  EXPECT_FALSE(has_dispute(find(run_of("b3", "first")).found(0)));
+}
+
 TEST_P(AnswerRowsTest, AFurtherVoteKeepsTheStoredText) {
   const pb::JobRow row = run_of("a1", "first");
   pb::Response text;

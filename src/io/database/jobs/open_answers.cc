@@ -11,7 +11,6 @@
 #include "wire/job_state.h"
 
 namespace muster::io {
-
 namespace {
 
 // Empty if there is no such run.
@@ -25,11 +24,11 @@ pb::JobRow read_abridged_row(soci::session& sql, const wire::RunKey& run) {
   return row;
 }
 
+}  // namespace
+
 bool has_dispute(const pb::ItemResult& found) {
   return std::ranges::any_of(found.open_votes(), &pb::OpenVotes::is_disputed);
 }
-
-}  // namespace
 
 const OpenAnswers::Source& OpenAnswers::source_of(const wire::RunKey& run) {
   const auto [entry, is_new] = sources_.try_emplace(run);
@@ -63,7 +62,7 @@ pb::ItemResult OpenAnswers::read(const wire::RunKey& run, std::vector<pb::OpenVo
   return found;
 }
 
-pb::ItemResult OpenAnswers::find(const std::string& digest, const wire::RunKey* answered) {
+pb::ItemResult OpenAnswers::find(const std::string& digest, const std::optional<Settled>& answer) {
   const auto runs = located_.find(digest);
   if (runs == located_.end()) return {};
   if (const auto own = runs->second.find(own_); own != runs->second.end()) {
@@ -72,32 +71,34 @@ pb::ItemResult OpenAnswers::find(const std::string& digest, const wire::RunKey* 
   }
   if (only_own_) return {};
   std::multimap<int64_t, const wire::RunKey*> by_age;
-  if (answered != nullptr) by_age.emplace(source_of(*answered).row.accepted_at_ms(), nullptr);
+  if (answer) by_age.emplace(source_of(answer->run).row.accepted_at_ms(), nullptr);
   for (const auto& [run, parts] : runs->second) {
     const pb::JobRow& row = source_of(run).row;
-    if (!row.job().empty() && wire::reuse_scope(row).submitter == scope_.submitter)
+    const bool is_outdated =
+        answer && wire::is_over(row.state()) && row.ended_at_ms() < answer->confirmed_at_ms;
+    if (!row.job().empty() && !is_outdated &&
+        wire::reuse_scope(row).researcher == scope_.researcher)
       by_age.emplace(row.accepted_at_ms(), &run);
   }
   pb::ItemResult best;
   for (const auto& [accepted_ms, run] : by_age) {
-    const pb::JobRow& row = source_of(run == nullptr ? *answered : *run).row;
+    const pb::JobRow& row = source_of(run == nullptr ? answer->run : *run).row;
     if (row.request().force()) best.Clear();
     if (run == nullptr) continue;
     pb::ItemResult found = read(*run, runs->second.at(*run));
-    const bool is_first_vote = answered == nullptr && wire::is_over(row.state()) &&
-                               !found.open_votes().empty() && !has_dispute(best);
-    if (is_first_vote || has_dispute(found)) best = std::move(found);
+    const bool is_first_vote = !answer && wire::is_over(row.state()) && !has_dispute(best) &&
+                               wire::reuse_scope(row).submitter == scope_.submitter;
+    if (has_dispute(found) || (is_first_vote && !found.open_votes().empty()))
+      best = std::move(found);
   }
   return best;
 }
 
 bool has_later_dispute(soci::session& sql, const pb::JobRow& run) {
-  const auto has_lone_answers = [](const pb::TaskResult& task) { return task.least_votes() < 2; };
-  if (std::ranges::none_of(run.result().tasks(), has_lone_answers)) return false;
   const wire::ReuseScope scope = wire::reuse_scope(run);
   const auto is_of_researcher = [&](const wire::RunKey& other) {
     return other != wire::run_key(run) &&
-           wire::reuse_scope(read_abridged_row(sql, other)).submitter == scope.submitter;
+           wire::reuse_scope(read_abridged_row(sql, other)).researcher == scope.researcher;
   };
   return std::ranges::any_of(runs_with_disputes(sql, scope.model, run.accepted_at_ms()),
                              is_of_researcher);

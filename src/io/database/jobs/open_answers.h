@@ -2,7 +2,9 @@
 
 #include <soci/soci.h>
 
+#include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -31,9 +33,14 @@ class OpenAnswers {
   // An item with the `open_votes` of one run: the own, or else the latest with a dispute, or else
   // the latest that has ended. It has none if no run has a vote that counts.
   //
-  // `answered` is the run that has settled the item with one vote, or null. Only a dispute then
-  // comes before that answer. A run with --force ends the disputes of earlier ones.
-  [[nodiscard]] pb::ItemResult find(const std::string& digest, const wire::RunKey* answered);
+  // Only a dispute comes before `answer`, and only a later one if two votes have confirmed that. A
+  // run with --force ends the disputes of earlier ones.
+  struct Settled {
+    wire::RunKey run;
+    int64_t confirmed_at_ms = 0;  // 0: it has one vote.
+  };
+  [[nodiscard]] pb::ItemResult find(const std::string& digest,
+                                    const std::optional<Settled>& answer);
 
  private:
   struct Source {
@@ -51,8 +58,9 @@ class OpenAnswers {
   std::map<wire::RunKey, Source> sources_;
 };
 
-// Whether this finished run has answers with one vote, and a run of its researcher has since left a
-// dispute on the same model. A new run then finds out whether that concerns its items.
+bool has_dispute(const pb::ItemResult& found);
+
+// Whether another run of its researcher has left a dispute on the same model since this one began.
 bool has_later_dispute(soci::session& sql, const pb::JobRow& run);
 
 }  // namespace muster::io

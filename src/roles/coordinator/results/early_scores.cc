@@ -81,8 +81,8 @@ void EarlyScores::evaluate_due(Instant now, const Situation& situation,
   const Items& items = situation.items;
   if (finished_.waiting.empty() || !batch_.empty() || has_news() || items.progress().open() == 0)
     return;
-  const bool wants_unchecked =
-      !unchecked_.waiting.empty() && seconds_left.value_or(kMinSecondsLeft) >= kMinSecondsLeft;
+  const bool wants_unchecked = !unchecked_.waiting.empty() && items.contradictions().empty() &&
+                               seconds_left.value_or(kMinSecondsLeft) >= kMinSecondsLeft;
   // The job's progress reports wake it often enough. The last first answer is not left to a poll.
   const bool is_urgent = wants_unchecked && items.demand().unanswered() == 0 && !has_hurried_;
   if (now < due_ || (now < next_poll_ && !is_urgent)) return;

@@ -57,7 +57,7 @@ std::string note_on_trust(const Situation& s) {
 
 // A pool of one machine has no checks, which the table shows.
 std::string note_on_checks(const Situation& s) {
-  if (s.lone_voters != LoneVoters::kTrusted || s.machines.known().size() < 2) return "";
+  if (s.lone_voters != LoneVoters::kTrusted || s.owners.is_lone_worker()) return "";
   const auto is_trusted = [&](const Vote& vote) { return s.may_answer_alone(vote.machine); };
   size_t due = 0, done = 0;
   for (const Item& whole : s.items) {
@@ -70,7 +70,8 @@ std::string note_on_checks(const Situation& s) {
   }
   if (done == due) return "";
   return std::to_string(done) + " of " + std::to_string(due) +
-         " checks of trusted machines' answers were done; no machine could do the others in time";
+         " checks of trusted machines' answers were done; no other machine could do the rest in "
+         "time";
 }
 
 }  // namespace

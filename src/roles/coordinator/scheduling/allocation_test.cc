@@ -274,6 +274,27 @@ TEST_F(ManyItemsTest, AFirstLeaseIsTwoSecondsAtTheAssumedSpeedUntilAnAttemptFail
   EXPECT_EQ(shard("a1").size(), 1u);
 }
 
+class TrustedAllocationTest : public AllocationTest {
+ protected:
+  TrustedAllocationTest() : AllocationTest({.items = 400, .lone_voters = LoneVoters::kTrusted}) {}
+};
+
+TEST_F(TrustedAllocationTest, AnUntrustedMachineIsMeasuredByOneItemAndThenChecks) {
+  pb::Lend lend;
+  for (const char* name : {"a1", "b1"}) {
+    lend.add_loans()->set_machine(name);
+    lend.mutable_loans()->rbegin()->set_assumed_speed(1000);
+  }
+  (void)machines.arrive(now, lend, effects);
+  ready({"a1", "b1"});
+  (void)machines.trust.set_listed({"a1"});
+  EXPECT_GT(shard("a1").size(), 1u);
+  EXPECT_EQ(shard("b1").size(), 1u);
+  measure("b1", 20);
+  for (const uint32_t i : {7u, 9u}) vote(i, "a1");
+  EXPECT_EQ(shard("b1"), (Indices{7, 9}));
+}
+
 TEST_F(ManyItemsTest, TheLastLeasesAreProportionalToSpeed) {
   ready({"a1", "b1"});
   measure("a1", 9000);

@@ -81,6 +81,12 @@ Bottleneck find_bottleneck(const Situation& s, size_t redundancy,
   const size_t working = s.leases.busy_machines();
   if (loading > working)
     return {"limited by loading the model; several tasks in one job share that time"};
+  if (const auto& contradicted = s.items.contradictions();
+      contradicted.size() > 1 && checks_dominate) {
+    std::set<std::string> machines;
+    for (const auto& [machine, indices] : contradicted) machines.insert(machine);
+    return {"limited by further votes, because " + describe_dispute(machines), true};
+  }
   if (const std::string owner = dominant_owner(s, redundancy, released); !owner.empty()) {
     return {"limited by the rule on owners: the machines of " + printable(owner) +
                 " wait for other owners to check their answers; an operator can let them check "

@@ -138,11 +138,8 @@ bool is_answered_alone(const Situation& s, const Item& item) {
 
 bool should_skip_checks(const Situation& s, Instant now, Duration spare) {
   constexpr double kMuchSlower = 3;
-  if (s.machines.supply.may_return(now)) return false;
-  if (!s.owners.are_many() && s.owners.able().size() < 2 && s.leases.empty() &&
-      s.machines.lent().size() < 2)
-    return true;
-  if (!s.items.demand().required_checks().empty()) return false;
+  if (s.machines.supply.may_return(now) || !s.items.demand().required_checks().empty())
+    return false;
   const auto speed_of = [&](const std::string& machine) {
     const auto found = s.machines.speeds.known().find(machine);
     return found == s.machines.speeds.known().end() ? 0 : found->second.last_speed;

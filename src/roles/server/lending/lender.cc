@@ -172,8 +172,9 @@ void Lender::tell(Instant now, const pb::JobRow& run, Effects& effects) {
   // A researcher who sets --quorum_wait has said how long to wait.
   envelope.mutable_lend()->set_has_queued_workers(
       !queued_until_.empty() && run.request().quorum_wait_ms() == kDefaultQuorumWaitMs);
+  const bool can_do_alone = expects_no_other_worker_ || !envelope.lend().trusted_machines().empty();
   envelope.mutable_lend()->set_is_lone_worker(
-      expects_no_other_worker_ && run.has_default_wait() && queued_until_.empty() &&
+      can_do_alone && run.has_default_wait() && queued_until_.empty() &&
       pool_.sightings.size() <= nodes_.coordinators().size() + 1);
   if (envelope.lend().loans().empty())
     envelope.mutable_lend()->set_free_within_s(free_within_s(run));
