@@ -318,9 +318,9 @@ class Upgrade(ReleasedTest):
     def test_a_comparison_gives_kept_runs_their_floors(self) -> None:
         sources = [f"Ferry {n} departs from harbour {n * 7} at noon." for n in range(20)]
         self.program = RELEASED
-        for name in ("silent", "copying"):
+        for name, response in (("silent", "No."), ("copying", "{}")):
             rows = [
-                {"question": one, "target": one.replace("departs", "leaves"), "response": one * (name == "copying") or "No."}
+                {"question": one, "target": one.replace("departs", "leaves"), "response": response.format(one)}
                 for one in sources
             ]
             self.succeed("score", self.write(f"{name}/trips.jsonl", rows), "--name", name)

@@ -1,4 +1,4 @@
-"""A pool with a machine that always answers wrongly never reports that machine's score once it has been contradicted."""
+"""A pool never reports the score of a faulty machine once another has contradicted it."""
 
 import json
 import re
