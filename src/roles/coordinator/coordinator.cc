@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/cause.h"
 #include "base/overloaded.h"
 #include "base/probe.h"
 #include "wire/envelope.h"
@@ -80,6 +81,14 @@ Effects Coordinator::step(Instant now, const Event& event) {
     // anew counts its runs and epochs alike.
     if (intake_.revision() > 0) job.advance(now, effects);
   }
+  // A store that also computes cannot reply to requests that wait behind any job's grants.
+  std::erase_if(effects.send, [&](const Send& send) {
+    const pb::SilentStore& store = send.envelope.silent_store();
+    return send.envelope.has_silent_store() && store.cause() == to_string(Cause::kStoreIsLate) &&
+           std::ranges::any_of(jobs_, [&](const auto& entry) {
+             return entry.second.leases().may_fill_link(store.machine(), now);
+           });
+  });
   std::erase_if(jobs_, [](const auto& entry) { return entry.second.over(); });
   std::erase_if(assigned_, [this](const auto& entry) { return !jobs_.contains(entry.first); });
   return effects;

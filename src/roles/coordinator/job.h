@@ -91,6 +91,7 @@ class Job {
   // All its parts: see there.
   void check() const;
 
+  [[nodiscard]] const Leases& leases() const { return leases_; }
   [[nodiscard]] bool over() const { return phase_ == Phase::kOver; }
   [[nodiscard]] const pb::JobKey& key() const { return key_; }
 

@@ -14,9 +14,7 @@ LeaseDraft::LeaseDraft(const Situation& s, const Pace& pace, const std::string& 
   const MachineSpeeds::Lent& lent = s.machines.speeds.of(machine);
   const bool is_first = lent.bytes_per_second <= 0, is_alone = s.machines.lent().size() == 1;
   const double speed = is_first ? lent.assumed_speed : lent.bytes_per_second;
-  // The job will wait for its checks, which must not queue behind a lease of unknown length.
-  const bool is_checker = s.lone_voters == LoneVoters::kTrusted && !s.may_answer_alone(machine);
-  if (speed <= 0 || (is_first && is_checker)) return;
+  if (speed <= 0 || (is_first && s.is_awaited_checker(machine))) return;
   max_cost_ = static_cast<size_t>(std::min<double>(
       speed * (is_first ? kFirstLeaseSeconds : kLeaseSeconds), Lease::kMaxPromptBytes));
   const auto share = static_cast<size_t>(pace.fair_share(machine) / (is_first ? 8 : 2));

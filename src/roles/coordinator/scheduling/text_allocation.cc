@@ -186,6 +186,9 @@ void TextAllocator::offer_checks(size_t limit, Rng& rng, TextDraft& draft) const
   const std::set<uint32_t>& open =
       unleased_checks_ ? *unleased_checks_ : situation_.items.demand().check_positions();
   if (open.empty() || draft.batch().checks >= limit) return;
+  for (const uint32_t index : situation_.items.demand().required_checks()) {
+    if (situation_.items[index].generates()) offer(situation_.items[index], limit, draft);
+  }
   offer_from(open, random_block(open, rng), limit, draft);
 }
 

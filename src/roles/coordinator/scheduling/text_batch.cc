@@ -171,11 +171,13 @@ void set_shares(const Situation& s, Instant now, TextBatches& batches) {
   });
   std::vector<Sharer> generators, checkers;
   for (auto& [name, batch] : batches) {
-    if (s.machines.is_ready_soon(name, now) && !s.items.can_grow())
+    const bool takes_one = !batch.is_measured && s.is_awaited_checker(name);
+    if (takes_one) batch.text_share = 1;
+    if (!takes_one && s.machines.is_ready_soon(name, now) && !s.items.can_grow())
       generators.push_back({&batch, static_cast<double>(largest)});
     if (!s.machines.may_work(name) || batch.is_overdue) continue;
     checkers.push_back({&batch});
-    if (!has_established || s.machines.is_established(*s.machines.class_of(name)))
+    if (!takes_one && (!has_established || s.machines.is_established(*s.machines.class_of(name))))
       generators.push_back({&batch, static_cast<double>(batch.capacity)});
   }
   share_texts(std::move(generators), s.items.demand().open_texts());

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "roles/coordinator/state/feed_deadline.h"
 #include "roles/coordinator/state/items.h"
 #include "wire/generation_limits.h"
 
@@ -51,6 +52,8 @@ Duration Lease::least_time() const {
 }
 
 LeaseId Leases::add(Lease lease) {
+  constexpr size_t kLargeGrantBytes = 16 << 10;  // About a second on the slowest link.
+  if (lease.unconfirmed_bytes >= kLargeGrantBytes) large_grants_[lease.machine] = lease.granted;
   while (leases_.contains({epoch_, next_})) ++next_;
   const LeaseId id{epoch_, next_++};
   for (uint32_t item : lease.items) awaited_.erase(item);
@@ -149,6 +152,13 @@ void Leases::note_delivered(const LeaseId& id) {
   Lease& lease = leases_.at(id);
   if (std::exchange(lease.is_in_transit, false)) ++changes_;
   if (std::exchange(lease.unconfirmed_bytes, 0) > 0) ++changes_;
+  const auto large = large_grants_.find(lease.machine);
+  if (large != large_grants_.end() && large->second <= lease.granted) large_grants_.erase(large);
+}
+
+bool Leases::may_fill_link(const std::string& machine, Instant now) const {
+  const auto large = large_grants_.find(machine);
+  return large != large_grants_.end() && now - large->second < FeedDeadline::kQueueAllowance;
 }
 
 // A machine gets no further lease while one is in transit.

@@ -119,6 +119,8 @@ class Leases {
     return recalled_.contains({id, item});
   }
   [[nodiscard]] bool is_receiving(const std::string& machine) const;  // A lease is in transit.
+  // A recent large grant has not arrived, as far as is known. Its lease may have ended.
+  [[nodiscard]] bool may_fill_link(const std::string& machine, Instant now) const;
   // The leases that have an item.
   [[nodiscard]] const std::set<LeaseId>& with(uint32_t item) const;
   // The machines that are at an item.
@@ -148,6 +150,7 @@ class Leases {
 
   uint64_t epoch_;
   uint64_t next_ = 1;
+  std::map<std::string, Instant> large_grants_;  // By machine, the latest that is unconfirmed.
   uint64_t changes_ = 0;
   std::map<LeaseId, Lease> leases_;
   std::set<std::string> changed_machines_;

@@ -77,5 +77,18 @@ TEST_F(LeasesTest, AnExcuseGivesAllTimeAgain) {
   EXPECT_EQ(leases.end_of(*leases.find(second)), Instant() + seconds(100)) << "never less";
 }
 
+TEST(LeasesOnALink, ALargeGrantMayFillItUntilItArrivesOrForABoundedTime) {
+  Leases leases(1);
+  const Instant now = Instant() + seconds(100);
+  Lease large{.machine = "a", .items = {0}, .granted = now};
+  large.unconfirmed_bytes = 1 << 20;
+  (void)leases.end(leases.add(large));
+  EXPECT_TRUE(leases.may_fill_link("a", now + seconds(10)));
+  EXPECT_FALSE(leases.may_fill_link("a", now + seconds(60)));
+  EXPECT_FALSE(leases.may_fill_link("b", now));
+  leases.note_delivered(leases.add(large));
+  EXPECT_FALSE(leases.may_fill_link("a", now));
+}
+
 }  // namespace
 }  // namespace muster::roles::coordinator

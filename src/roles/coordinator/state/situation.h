@@ -25,6 +25,11 @@ struct Situation {
   [[nodiscard]] const std::set<std::string>& holders(const Item& item) const {
     return leases.holders(item.index());
   }
+  // The job will wait for this machine's checks, which must not queue behind much other work.
+  [[nodiscard]] bool is_awaited_checker(const std::string& machine) const {
+    return lone_voters == LoneVoters::kTrusted && !machines.trust.listed().empty() &&
+           !machines.trust.listed().contains(machine);
+  }
   // A charge in this job ends either kind of right.
   [[nodiscard]] bool may_answer_alone(const std::string& machine) const {
     if (lone_voters == LoneVoters::kProven) return standings.is_trusted(machine);
