@@ -13,6 +13,7 @@ elseif(MUSTER_WHOLE AND NOT MUSTER_QUICK)
   muster_test(sim.failed_item_with_all_classes sim_seeds 346 1)
   # One seed for each kind of failure that new seeds have shown.
   foreach(case IN ITEMS stored_vote_contradicted:77101328 trust_in_restored_database:41892340
+      contradicted_last_segment:2009 crawler_holds_all_texts:4190 contradicted_reply_stays:11145930
       feed_on_shared_link:41892445 stored_text_partly_adopted:41892190 text_of_other_class:77100574
       too_few_honest_voters:77100092 job_waits_for_store:41892257 open_job_waits_for_store:41892318
       comparison_is_no_leak:41892054 refuted_text_asked_again:530000176 deferred_message:530001087

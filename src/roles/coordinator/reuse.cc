@@ -40,8 +40,9 @@ Reused reuse_answers(ReusableAnswers answers, const ReuseRules& rules, const Sta
       if (vote.contested() && has_one_vote && item.is_open())
         items.add_objector(index, vote.machine());
     }
+    const bool was_replied = items.can_grow() && is_own_answer(result);
     const bool is_enough = votes >= std::max<size_t>(rules.votes, 1) &&
-                           (votes > 1 || !item.votes.count().is_contradicted);
+                           (votes > 1 || was_replied || !item.votes.count().is_contradicted);
     const bool is_taken = is_enough && result.responses_size() == item.request_count() &&
                           item.is_open() && !rules.is_adopted(item);
     if (votes > 1 && (is_taken || is_own_answer(result)) &&

@@ -220,7 +220,9 @@ void Settling::adopt_if_settled(Instant now, const Item& item, Effects& effects)
   if (std::ssize(adopted.responses) != item.request_count()) return;
   const auto votes = static_cast<size_t>(std::max(1, adopted.settled.votes_size()));
   Vote value = value_of(adopted.settled, adopted.responses);
-  if (votes == 1 && decide(item.votes.ballot(), {}, {&value, votes}).is_contradicted) {
+  // The client of an open job may have used the reply.
+  if (votes == 1 && !parts_.items.can_grow() &&
+      decide(item.votes.ballot(), {}, {&value, votes}).is_contradicted) {
     MUSTER_PROBE("a contradicted value is not adopted");
     // The value's own vote may be lost.
     if (!item.votes.count().is_contradicted) parts_.items.add_objector(item.index(), "");

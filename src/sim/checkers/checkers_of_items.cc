@@ -134,7 +134,9 @@ class SettledNeverChanges final : public Checker {
       // The record of the contradicted value may be acknowledged again.
       const bool is_older = known.record.epoch() <= before.epoch() &&
                             known.record.settled().votes_size() < before.settled().votes_size();
-      if (!is_contradicted(is_older ? known.record : before))
+      // Its only copy may have rotted.
+      const bool has_survived = is_held(ledger_.view(), entry->second.known->digest);
+      if (has_survived && !is_contradicted(is_older ? known.record : before))
         wrong(name_of(key) + " was settled otherwise before");
       if (is_older) return;
     }
