@@ -45,7 +45,7 @@ class Items {
   void append(const std::shared_ptr<const eval::ItemList>& list);
 
   void set_distinct_owners(bool distinct) { distinct_owners_ = distinct; }
-  // Counts the votes on an item anew, with these as in Item.
+  // Sets Item::by_machine and Item::counts_late, and counts the votes again.
   void recount(uint32_t index, bool by_machine, bool counts_late = false);
   void recount_votes_of(const std::string& machine);
   // Nobody else has come for the quorum wait, so late votes count and near ties agree from now on.
