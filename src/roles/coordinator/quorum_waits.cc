@@ -44,7 +44,7 @@ void QuorumWaits::forget_finished() {
 // A job without machines is waiting for its turn among other jobs.
 bool QuorumWaits::lacks_voter(Instant now, const Item& item) const {
   const Situation& s = situation_;
-  if (!item.is_open() || item.votes.size() == 0 || !s.holders(item).empty()) return false;
+  if (!item.is_open() || item.votes.size() == 0 || s.expects_answer(item)) return false;
   if (s.machines.lent().empty() ? s.machines.supply.others_may_come(now)
                                 : s.machines.supply.may_return(now))
     return false;

@@ -255,9 +255,15 @@ class VotesAreSound final : public Checker {
   }
   // Some machine of an owner who has not voted was at work for this run just then. An intruder may
   // have said that it cannot. For a full item nobody else is asked: an owner who was outvoted on it
-  // has no vote to add.
+  // has no vote to add. Nor has an owner who agrees, but whose answer was too late to count.
   bool another_could_vote(const pb::Record& record, uint32_t item, std::set<std::string> owners,
                           Instant then) {
+    const auto value = as_vote(*ledger_.find_vote(record, record.settled().votes(0)));
+    for (const KnownRecord* answer : ledger_.answers_to(wire::run_key(record), item)) {
+      if (!owners.contains(answer->owner) && ledger_.was_asked(*answer) &&
+          agree(value, as_vote(*answer), std::max(1e-4, record.settled().tolerance())))
+        owners.insert(answer->owner);
+    }
     const auto& votes = voted_[item_key(record, item)];
     if (votes.size() >= most_asked(record.job())) {
       for (const auto& [machine, owner] : votes) owners.insert(owner);

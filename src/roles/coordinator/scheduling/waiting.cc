@@ -119,7 +119,8 @@ bool is_stuck(const Situation& s, Instant now) {
   const bool others_may_vote = s.items.demand().wanting().empty()
                                    ? s.machines.supply.may_return(now)
                                    : s.machines.supply.others_may_come(now);
-  if (!s.leases.empty() || others_may_vote) return false;
+  const auto is_expected = [&](const auto& entry) { return s.may_answer(entry.second.machine); };
+  if (others_may_vote || std::ranges::any_of(s.leases.all(), is_expected)) return false;
   if (now - s.owners.last_vote() < kMaxQueueWait && awaits_queued_voter(s)) return false;
   const auto& lent = s.machines.lent();
   const bool can_go_on = std::any_of(lent.begin(), lent.end(), [&](const auto& entry) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <set>
 #include <string>
 
@@ -24,6 +25,15 @@ struct Situation {
   // The machines that are at the item.
   [[nodiscard]] const std::set<std::string>& holders(const Item& item) const {
     return leases.holders(item.index());
+  }
+  // A machine that was released and has not answered since is still retried, but holds up no wait.
+  // The retries of two such machines could overlap for ever.
+  [[nodiscard]] bool may_answer(const std::string& machine) const {
+    return !machines.backoffs().has(machine);
+  }
+  [[nodiscard]] bool expects_answer(const Item& item) const {
+    return std::ranges::any_of(holders(item),
+                               [this](const auto& name) { return may_answer(name); });
   }
   // The job will wait for this machine's checks, which must not queue behind much other work.
   [[nodiscard]] bool is_awaited_checker(const std::string& machine) const {

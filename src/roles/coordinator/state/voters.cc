@@ -106,16 +106,16 @@ bool owners_are_exhausted(const Situation& s, const Item& item) {
 
 bool has_nobody(const Situation& s, const Item& item) {
   const auto& lent = s.machines.lent();
-  return item.votes.size() == 0 && s.holders(item).empty() &&
+  return item.votes.size() == 0 && !s.expects_answer(item) &&
          std::all_of(lent.begin(), lent.end(), [&](const auto& entry) {
-           return item.excludes(entry.first) || !entry.second.unable.empty();
+           return item.excludes(entry.first) || !s.machines.may_serve(entry.first);
          });
 }
 
 bool needs_another_machine(const Situation& s, const Item& item) {
-  return s.holders(item).empty() && std::ranges::none_of(s.machines.lent(), [&](const auto& entry) {
-           return s.machines.may_serve(entry.first) && may_vote(s, entry.first, item);
-         });
+  return !s.expects_answer(item) && std::ranges::none_of(s.machines.lent(), [&](const auto& entry) {
+    return s.machines.may_serve(entry.first) && may_vote(s, entry.first, item);
+  });
 }
 
 size_t count_voices(const Situation& s, const std::set<std::string>& machines) {

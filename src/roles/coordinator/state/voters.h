@@ -37,7 +37,7 @@ bool owners_are_exhausted(const Situation& situation, const Item& item);
 // Without an answer, and no machine that is lent now may try it; another may yet come.
 bool has_nobody(const Situation& situation, const Item& item);
 
-// The item is not leased, and no machine that is lent now could add a vote to it.
+// No answer to the item is expected, and no machine that is lent now could add a vote to it.
 bool needs_another_machine(const Situation& situation, const Item& item);
 
 // How many independent reports these machines give. Where the pool has several owners, the machines
