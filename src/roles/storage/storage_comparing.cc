@@ -111,18 +111,22 @@ void Storage::pick(const std::string& source, const RunKey& run, std::set<Digest
 }
 
 // Records that were asked for by digest; others are dropped. What had no room in a full batch is
-// asked for at once: this run's next turn may be far off.
+// asked for at once: this run's next turn may be far off. So is what follows a batch of refused
+// records, which would fill every later one too.
 void Storage::on_picked(Instant now, const std::string& source, const pb::Feed& feed,
                         Effects& effects) {
   auto asked = picked_.extract(source);
   if (place_ == Place::kOutside || !in_view(source) || asked.empty()) return;
+  std::set<Digest>& lacking = asked.mapped();
+  const size_t asked_for = lacking.size();
   auto good = judge(feed.records(), nullptr, source).good;
-  std::erase_if(
-      good, [&](const StoredRecord& record) { return asked.mapped().erase(record.digest) == 0; });
+  std::erase_if(good,
+                [&](const StoredRecord& record) { return lacking.erase(record.digest) == 0; });
+  for (const pb::SignedRecord& record : feed.records()) lacking.erase(record_digest(record));
+  if (lacking.size() < asked_for && (good.empty() || feed.ByteSizeLong() >= kRepairBytes))
+    pick(source, run_key(feed), std::move(lacking), effects);
   if (good.empty()) return;
   MUSTER_PROBE("a store gets what it lacked");
-  if (feed.ByteSizeLong() >= kRepairBytes)
-    pick(source, good.front().run, std::move(asked.mapped()), effects);
   write(std::move(good), true, effects);
   compare_at_ = std::min(compare_at_, now + kCompareAgain);  // There may be more.
 }

@@ -371,6 +371,34 @@ TEST_F(StorageTest, AsksAtOnceForWhatAFullBatchHadNoRoomFor) {
   EXPECT_EQ(asked_after(2, 0), 0) << "there was room: it does not have the third";
 }
 
+TEST_F(StorageTest, AsksAtOnceForWhatFollowsRefusedRecords) {
+  settle(be_member(8, false));
+  pb::SignedRecord refused = seal(1);
+  refused.set_signature("wrong");
+  pb::Envelope named;
+  named.mutable_from()->set_machine("other");
+  pb::MissingDigests& missing = *named.mutable_missing_digests();
+  missing.set_job("job");
+  missing.set_run(1);
+  const std::string next(record_digest(seal(2)).view());
+  missing.add_digests(std::string(record_digest(refused).view()));
+  missing.add_digests(next);
+  (void)storage.step(now, DigestsRead{named, std::vector<Digest>()});
+  const auto asked_after_refusal = [&] {
+    pb::Feed batch;
+    batch.set_picked(true);
+    *batch.add_records() = refused;
+    const Effects effects = copied(std::move(batch));
+    EXPECT_TRUE(effects.writes.empty());
+    std::vector<std::string> asked;
+    for (const auto& sent : effects.send)
+      std::ranges::copy(sent.envelope.subscribe().digests(), std::back_inserter(asked));
+    return asked;
+  };
+  EXPECT_EQ(asked_after_refusal(), std::vector{next});
+  EXPECT_TRUE(asked_after_refusal().empty()) << "a repeated record brings no further request";
+}
+
 TEST_F(StorageTest, OfOneEpochTheFirstSealCounts) {
   (void)join(7);
   EXPECT_TRUE(says(put(seal(1)), pb::Envelope::kPutDone));
