@@ -53,9 +53,10 @@ void await_repair(World& world, size_t runs) {
 int64_t runs_of(const JobPlan& job) { return job.force ? 2 : 1; }
 
 // Storage nodes compare their records for ever, and a copy or a repair may still be under way. Such
-// a read is pending only while records flow, and a copy that never ends is a leak too.
+// a read is pending only while records flow, and for the 20 s that a member gives a silent source.
+// A copy that never ends is a leak too.
 size_t count_leaks(World& world, const Node& node, const uint64_t& records_fed) {
-  constexpr Duration kQuiet = seconds(10), kLongestCopy = seconds(180);
+  constexpr Duration kQuiet = seconds(25), kLongestCopy = seconds(180);
   const Instant limit = world.now() + kLongestCopy;
   Instant fed_at = world.now();
   while (node.process->driver().pending() > 0 && world.now() < std::min(fed_at + kQuiet, limit)) {

@@ -327,6 +327,24 @@ TEST_F(ThreeMustAgreeTest, MachinesOfOneOwnerDoNotOutvoteTwoOthers) {
 
 // ---- Trusted machines.
 
+class TrustedSettlingTest : public SettlingTest {
+ protected:
+  TrustedSettlingTest() : SettlingTest({.items = 40, .lone_voters = LoneVoters::kTrusted}) {}
+};
+
+TEST_F(TrustedSettlingTest, ALossOfTrustReopensTheLoneAnswers) {
+  ready({"a1", "b1"});
+  pb::Lend lend;
+  lend.add_trusted_machines("a1");
+  settling.hear_standings(now, lend, effects);
+  settling.begin(now, effects);
+  for (const Item& item : items) answers_in_time("a1", item.index());
+  ASSERT_GT(items.demand().provisional(), 0U);
+  settling.hear_standings(now, pb::Lend(), effects);
+  EXPECT_EQ(items.demand().provisional(), 0U);
+  EXPECT_EQ(items.demand().wanting().size(), items.size());
+}
+
 class AdaptiveSettlingTest : public SettlingTest {
  protected:
   AdaptiveSettlingTest() : SettlingTest({.items = 2, .lone_voters = LoneVoters::kProven}) {}

@@ -34,8 +34,15 @@ class NoItemFailsByOneVoice final : public Checker {
                         ? wire::kMaxOpenJobItems
                         : static_cast<uint32_t>(envelope.commit_frozen().items());
     }
-    if (envelope.has_grant())
-      epoch_of(envelope.grant().key()).grants.emplace_back(world_.now(), envelope.to().machine());
+    if (envelope.has_want_workers()) {
+      const auto& unable = envelope.want_workers().unable();
+      epoch_of(envelope.want_workers().key()).released.insert(unable.begin(), unable.end());
+    }
+    if (envelope.has_grant()) {
+      Epoch& epoch = epoch_of(envelope.grant().key());
+      const std::string& machine = envelope.to().machine();
+      if (!epoch.released.contains(machine)) epoch.grants.emplace_back(world_.now(), machine);
+    }
     if (envelope.has_lend()) {
       Epoch& epoch = epoch_of(envelope.lend().key());
       epoch.has_many_owners &= envelope.lend().many_owners();
@@ -45,6 +52,11 @@ class NoItemFailsByOneVoice final : public Checker {
     if (!envelope.has_commit_items()) return;
     const pb::CommitItems& commit = envelope.commit_items();
     check_chunk(epoch_of(commit.key()), commit.has_begun() ? commit.begun() : commit.chunk());
+  }
+  void on_acknowledged(const KnownRecord& known) override {
+    const pb::Record& record = known.record;
+    const auto epoch = epochs_.find({record.job(), record.run(), record.epoch()});
+    if (record.has_answer() && epoch != epochs_.end()) epoch->second.released.erase(known.author);
   }
 
  private:
@@ -57,6 +69,7 @@ class NoItemFailsByOneVoice final : public Checker {
     std::map<std::string, std::string> owners;  // By machine.
     std::map<uint32_t, Reports> reports;        // By item.
     std::vector<std::pair<Instant, std::string>> grants;
+    std::set<std::string> released;  // They have not answered since, so they prolong no wait.
   };
 
   Epoch& epoch_of(const pb::JobKey& key) { return epochs_[{key.job(), key.run(), key.epoch()}]; }
