@@ -76,7 +76,9 @@ void Overheard::note(const pb::Envelope& envelope) {
     }
     case pb::Envelope::kReady: {
       OverheardRun& run = run_of(envelope.ready().key());
-      if (run.numeric_class.empty()) run.numeric_class = envelope.ready().numeric_class();
+      // An intruder's own endless word would go into every record that it invents.
+      if (run.numeric_class.empty() && envelope.ByteSizeLong() <= kLongestMessage)
+        run.numeric_class = envelope.ready().numeric_class();
       break;
     }
     default:
