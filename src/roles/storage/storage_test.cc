@@ -374,7 +374,7 @@ TEST_F(StorageTest, AsksAtOnceForWhatAFullBatchHadNoRoomFor) {
 TEST_F(StorageTest, AsksAtOnceForWhatFollowsRefusedRecords) {
   settle(be_member(8, false));
   pb::SignedRecord refused = seal(1);
-  refused.set_signature("wrong");
+  refused.set_body("no record");
   pb::Envelope named;
   named.mutable_from()->set_machine("other");
   pb::MissingDigests& missing = *named.mutable_missing_digests();
