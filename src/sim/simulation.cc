@@ -395,9 +395,11 @@ Simulation::Verdict Simulation::run() {
   const auto run_next = [&] {
     if (world_.agenda.run_next(limit)) return true;
     limit = plan_.healed + ends_within() + time_for_contested_segments();
-    // Each item then waits for an intruder's vote, so the job only has to keep settling items.
-    if (!intruders_.empty() && has_one_honest_owner())
-      limit = std::clamp(last_settled_ + seconds(120), limit, limit + 4 * kEndsWithin);
+    // Each item then waits for the vote of an intruder or a crawler, so the job only has to keep
+    // finishing items.
+    const bool may_hold = !intruders_.empty() || std::ranges::any_of(plan_.nodes, is_crawler);
+    if (may_hold && has_one_honest_owner())
+      limit = std::clamp(last_finished_ + seconds(120), limit, limit + 4 * kEndsWithin);
     return world_.agenda.run_next(limit);
   };
   bool over = false;
@@ -485,10 +487,11 @@ void Simulation::on_send(const Node& node, const pb::Envelope& envelope) {
   }
   records_fed_ += static_cast<uint64_t>(envelope.feed().records_size());
   if (node.insider) hear_intruder(envelope);
+  if (!node.insider && envelope.has_commit_items()) last_finished_ = world_.now();
   note_objection(node, envelope);
   if (envelope.has_put_done()) {
     for (const KnownRecord* known : ledger_.on_put_done(node, envelope.put_done())) {
-      if (known->record.has_settled()) last_settled_ = world_.now();
+      if (known->record.has_settled()) last_finished_ = world_.now();
       if (trace_ != nullptr && known->record.has_settled()) {
         trace(node, "ACKNOWLEDGED settled item " + std::to_string(known->record.settled().item()) +
                         " epoch " + std::to_string(known->record.epoch()) + " value " +

@@ -90,7 +90,7 @@ class Simulation final : private Observer {
   std::set<std::pair<wire::RunKey, uint32_t>> segments_of_crawlers_;
   std::vector<std::unique_ptr<Checker>> checkers_;
   std::vector<std::unique_ptr<Researcher>> researchers_;
-  Instant begun_, last_settled_;
+  Instant begun_, last_finished_;
   uint64_t digest_ = 0;
   uint64_t records_fed_ = 0;
   Instant said_since_{};

@@ -70,12 +70,13 @@ bool is_repair(const Vote* vote) {
          !vote->responses.front().repairable().empty();
 }
 
+// Also across other bytes of the model. The text would otherwise stay a draft beside its repair,
+// and divide the honest machines.
 Votes repaired_votes(const Votes& latest) {
   Votes repaired;
   for (auto vote = latest.begin(); vote != latest.end(); ++vote) {
     const auto repairs_it = [&](const Vote* later) {
-      return is_repair(later) && later->rejected((*vote)->text) && !later->refuted((*vote)->text) &&
-             is_same_model(*later, **vote);
+      return is_repair(later) && later->rejected((*vote)->text) && !later->refuted((*vote)->text);
     };
     if (std::any_of(vote + 1, latest.end(), repairs_it)) repaired.push_back(*vote);
   }

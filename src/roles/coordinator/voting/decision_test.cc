@@ -197,6 +197,16 @@ TEST(Decision, NeitherANearTieNorARepairContradictsAText) {
   EXPECT_EQ(winners(ballot).size(), 2U);
 }
 
+TEST(Decision, ATextOfOtherBytesOfTheModelIsRepairedAndStillContradicts) {
+  Ballot ballot{{text("a", 1, 1), text("b", 2, 2, {1}, /*repairs=*/true)}};
+  ballot.votes[0].model_digest = "other";
+  ballot.votes[1].model_digest = "right";
+  const Decision decision = decide(ballot, {});
+  EXPECT_EQ(machines_of(decision.standing), MachineList{"b"});
+  EXPECT_EQ(machines_of(decision.repaired), MachineList{"a"});
+  EXPECT_TRUE(decision.is_contradicted);
+}
+
 TEST(Decision, OtherBytesOfTheModelContradict) {
   Ballot ballot{{number("a", -3), number("b", -3)}};
   ballot.votes[0].model_digest = "one";
