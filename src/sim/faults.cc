@@ -47,13 +47,20 @@ void Faults::turn_storm(const Fault& fault, bool on) {
   if (!ended_) world_.lines.weather = on ? kStormy : plan_.weather;
 }
 
+bool is_in_crowd(const Plan& plan, const NodePlan& node) {
+  size_t workers = 0;
+  for (const NodePlan& planned : plan.nodes) {
+    if (!planned.name.starts_with('w')) continue;
+    ++workers;
+    if (planned.name == node.name) return workers % 2 == 0;
+  }
+  return false;
+}
+
 // Half of the workers go, or come back, within an instant.
 void Faults::turn_crowd(bool leaves) {
-  bool every_other = false;
   for (const NodePlan& planned : plan_.nodes) {
-    if (!planned.name.starts_with('w')) continue;
-    every_other = !every_other;
-    if (every_other) continue;
+    if (!is_in_crowd(plan_, planned)) continue;
     Node& node = world_.node(planned.name);
     if (leaves) {
       world_.kill(node);

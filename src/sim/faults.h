@@ -10,6 +10,9 @@ namespace muster::sim {
 // The client that makes an operator's calls. Nobody reads its replies.
 inline constexpr const char* kOperator = "operator";
 
+// Whether the node goes when a crowd leaves: every second worker does.
+bool is_in_crowd(const Plan& plan, const NodePlan& node);
+
 // Makes the faults of a plan strike and pass.
 class Faults {
  public:

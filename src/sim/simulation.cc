@@ -372,8 +372,10 @@ int64_t Simulation::honest_machines(const Researcher& researcher, Duration befor
   const Instant then = Instant(milliseconds(row->second.ended_at_ms())) - before_end;
   return std::ranges::count_if(plan_.nodes, [&](const NodePlan& node) {
     const auto is_absence = [&](const Fault& fault) {
-      return fault.node == node.name && takes_machine_away(fault.kind) && fault.at <= then &&
-             (fault.for_good || fault.until >= then);
+      const bool takes_it = fault.kind == FaultKind::kCrowdLeaves
+                                ? is_in_crowd(plan_, node)
+                                : fault.node == node.name && takes_machine_away(fault.kind);
+      return takes_it && fault.at <= then && (fault.for_good || fault.until >= then);
     };
     return world_.node(node.name).computes() && node.lie.empty() && node.acts.empty() &&
            node.joins <= then && std::ranges::none_of(plan_.faults, is_absence);

@@ -111,7 +111,13 @@ class StoredAnswersAreUsed final : public Checker {
       const KnownRecord* vote = ledger_.find_vote(known.record, digest);
       return vote != nullptr && vote->author == first->second;
     };
-    if (std::ranges::none_of(settled.votes(), is_first))
+    // An adopted verdict may rest on a copy of the lease. Nobody was asked again then.
+    const auto is_new = [&](const std::string& digest) {
+      const KnownRecord* vote = ledger_.find_vote(known.record, digest);
+      return vote == nullptr || vote->record.epoch() == known.record.epoch();
+    };
+    if (std::ranges::none_of(settled.votes(), is_first) &&
+        std::ranges::any_of(settled.votes(), is_new))
       wrong(name_of(known.record.job(), settled.item()) + " is settled without its first vote");
   }
   // A restored server can reuse epoch numbers, which identify the snapshots here.
