@@ -80,7 +80,7 @@ class SealedIsSealed final : public Checker {
   using Checker::Checker;
   void on_committed(const Node&, const roles::Change& change) override {
     const auto* save = std::get_if<roles::SaveView>(&change);
-    if (save != nullptr && save->view.members().empty()) lost_ = working_;
+    if (save != nullptr && save->view.members().empty()) lose_seals();
   }
   void on_stored(const Node&, const roles::RecordChange& change) override {
     const auto* put = std::get_if<roles::PutRecords>(&change);
@@ -104,9 +104,19 @@ class SealedIsSealed final : public Checker {
     wrong("a record of epoch " + std::to_string(known.record.epoch()) + " of job " +
           wire::short_id(known.record.job()) + " is acknowledged when a later one has begun");
   }
-  void on_database_lost() override { lost_ = working_; }
+  void on_send(const Node& node, const pb::Envelope& envelope) override {
+    if (!node.is_server() || !envelope.has_assign()) return;
+    uint64_t& epoch = assigned_[wire::run_key(envelope.assign().row())];
+    epoch = std::max(epoch, envelope.assign().row().epoch());
+  }
+  void on_database_lost() override { lose_seals(); }
 
  private:
+  // The first work of the latest epoch may still be on its way to a former store.
+  void lose_seals() {
+    lost_ = working_;
+    for (const auto& [run, epoch] : assigned_) lost_[run] = std::max(lost_[run], epoch);
+  }
   // Their writes are told to no checker, but a successor reads them like any member's.
   void note_what_intruders_hold(const RunKey& run, uint64_t from_epoch) {
     for (const auto& [name, node] : world_.nodes()) {
@@ -123,7 +133,8 @@ class SealedIsSealed final : public Checker {
                        [&](const Node* store) { return store->records.holds(digest); });
   }
   std::map<RunKey, uint64_t> working_;   // The highest epoch of which work was stored.
-  std::map<RunKey, uint64_t> lost_;      // The same when no store was left.
+  std::map<RunKey, uint64_t> assigned_;  // The highest epoch that has begun.
+  std::map<RunKey, uint64_t> lost_;      // Up to this one, seals may be lost.
   std::set<Digest> in_time_, too_late_;  // When each was stored for the first time, and later.
 };
 
