@@ -141,6 +141,8 @@ class HonestStoresAreNotStruck final : public Checker {
  public:
   using Checker::Checker;
   void on_send(const Node& node, const pb::Envelope& envelope) override {
+    if (envelope.feed().picked() && !envelope.feed().records().empty())
+      repaired_at_[envelope.to().machine()] = world_.now();
     if (!envelope.has_silent_store() || node.insider) return;
     // A twin that the server refuses has an old view, and is not heard.
     if (node.line.admitted == 0 && shares_key(node)) return;
@@ -149,6 +151,7 @@ class HonestStoresAreNotStruck final : public Checker {
     const bool feeds_nonsense = envelope.silent_store().what().starts_with("delivers ");
     if (feeds_nonsense ? serves_altered_records(*store) : has_excuse(node, *store)) return;
     if (lacks_what_rotted(*store, envelope.silent_store())) return;
+    if (envelope.silent_store().what().starts_with("lacks ") && is_recovering(*store)) return;
     wrong(node.name + " says that " + store->name + " " + envelope.silent_store().what());
   }
 
@@ -173,6 +176,15 @@ class HonestStoresAreNotStruck final : public Checker {
       }
     }
     return false;
+  }
+  // On a slow link, fetching what it missed during its own fault can outlast the deadline.
+  [[nodiscard]] bool is_recovering(const Node& store) const {
+    const auto repaired = repaired_at_.find(store.machine);
+    return store.line.bytes_per_second > 0 && repaired != repaired_at_.end() &&
+           world_.now() - repaired->second < kAfterwards &&
+           std::ranges::any_of(plan_.faults, [&](const Fault& fault) {
+             return fault.node == store.name && fault.at <= world_.now();
+           });
   }
   // Dead, or wiped: while no other machine can store, it stays in the view long after its fault.
   [[nodiscard]] bool is_gone(const Node& store) const {
@@ -205,6 +217,8 @@ class HonestStoresAreNotStruck final : public Checker {
       return fault.node == name && fault.at <= world_.now() && !passed;
     });
   }
+
+  std::map<std::string, Instant> repaired_at_;  // When each store was last sent what it lacked.
 };
 
 }  // namespace
