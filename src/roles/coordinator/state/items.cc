@@ -149,7 +149,10 @@ ItemVotes::Added Items::add_vote(uint32_t index, Vote vote) {
 void Items::require_first_checks(Item& item, const std::string& machine) {
   if (lone_voters_ != LoneVoters::kTrusted || item.is_ahead || item.votes.find(machine) == nullptr)
     return;
-  item.is_required_check |= ++required_checks_[machine] <= kRequiredChecks;
+  ItemIndices& checks = required_checks_[machine];
+  if (checks.size() >= kRequiredChecks) return;
+  checks.insert(item.index());
+  item.is_required_check = true;
 }
 
 // An open job has no use for segments that are ahead, because its client waits for checked replies.

@@ -144,7 +144,7 @@ class Items {
   MayAnswerAlone may_answer_alone_;
   bool distinct_owners_ = false;
   uint64_t lot_seed_ = 0;
-  std::map<std::string, size_t> required_checks_;  // By machine.
+  std::map<std::string, ItemIndices> required_checks_;  // By machine.
   std::map<std::string, ItemIndices> contradictions_;
   std::vector<Item> items_;
   std::vector<uint32_t> lease_order_;  // Indices, by Item::position.

@@ -328,6 +328,18 @@ TEST_F(TrustedVotersTest, TheFirstFiveAnswersAreCheckedHoweverSlowTheOthersAre) 
   EXPECT_FALSE(skips_checks(seconds(10'000))) << "they would add little to the job's time";
 }
 
+TEST_F(TrustedVotersTest, ASecondVoteOnTheSameItemIsNoFurtherCheck) {
+  for (const uint32_t index : {10, 10, 11, 12, 13, 14, 15}) {
+    const uint64_t lease = items[index].votes.ballot().votes.size();
+    Vote its{"b1", "b", sha256(std::to_string(lease)), "A",
+             items[index].votes.find("a1")->responses};
+    its.turn = {1, lease};
+    ASSERT_EQ(items.vote(index, std::move(its)), ItemVotes::Added::kNew);
+  }
+  EXPECT_TRUE(items[14].is_required_check);
+  EXPECT_FALSE(items[15].is_required_check);
+}
+
 TEST_F(TrustedVotersTest, ChecksByAMachineOfSimilarSpeedAreWaitedFor) {
   do_required_checks();
   measure("a1", 2);
