@@ -260,8 +260,9 @@ class VotesAreSound final : public Checker {
                           Instant then) {
     const auto value = as_vote(*ledger_.find_vote(record, record.settled().votes(0)));
     for (const KnownRecord* answer : ledger_.answers_to(wire::run_key(record), item)) {
-      if (!owners.contains(answer->owner) && ledger_.was_asked(*answer) &&
-          agree(value, as_vote(*answer), std::max(1e-4, record.settled().tolerance())))
+      if (owners.contains(answer->owner) || !ledger_.was_asked(*answer)) continue;
+      if (is_on_intruders_disk(*answer)) note_vote(*answer);
+      if (agree(value, as_vote(*answer), std::max(1e-4, record.settled().tolerance())))
         owners.insert(answer->owner);
     }
     const auto& votes = voted_[item_key(record, item)];
@@ -277,6 +278,12 @@ class VotesAreSound final : public Checker {
       if (at_work && !owners.contains(last.owner) && !is_shared(machine)) return true;
     }
     return false;
+  }
+  // No checker is told of its writes, but the coordinator reads them.
+  bool is_on_intruders_disk(const KnownRecord& known) const {
+    return std::ranges::any_of(world_.nodes(), [&](const auto& entry) {
+      return entry.second->insider && entry.second->records.holds(known.digest);
+    });
   }
   size_t most_asked(const std::string& job) const {
     const auto& rows = world_.node("server").database.rows;

@@ -177,14 +177,11 @@ class HonestStoresAreNotStruck final : public Checker {
     }
     return false;
   }
-  // On a slow link, fetching what it missed during its own fault can outlast the deadline.
+  // On the slowest links, a repair shares the link with new records and can outlast its deadline.
   [[nodiscard]] bool is_recovering(const Node& store) const {
     const auto repaired = repaired_at_.find(store.machine);
-    return store.line.bytes_per_second > 0 && repaired != repaired_at_.end() &&
-           world_.now() - repaired->second < kAfterwards &&
-           std::ranges::any_of(plan_.faults, [&](const Fault& fault) {
-             return fault.node == store.name && fault.at <= world_.now();
-           });
+    return store.line.bytes_per_second > 0 && store.line.bytes_per_second < 2 * kSlowestLink &&
+           repaired != repaired_at_.end() && world_.now() - repaired->second < kAfterwards;
   }
   // Dead, or wiped: while no other machine can store, it stays in the view long after its fault.
   [[nodiscard]] bool is_gone(const Node& store) const {
