@@ -52,11 +52,17 @@ void await_repair(World& world, size_t runs) {
 
 int64_t runs_of(const JobPlan& job) { return job.force ? 2 : 1; }
 
+int64_t items_of(const Plan& plan) {
+  int64_t items = 0;
+  for (const JobPlan& job : plan.jobs) items += job.items * std::ssize(job.tasks) * runs_of(job);
+  return items;
+}
+
 // Storage nodes compare their records for ever, and a copy or a repair may still be under way. Such
 // a read is pending only while records flow, and for the 20 s that a member gives a silent source.
-// A copy that never ends is a leak too.
+// A copy that never ends is a leak too, but a peer's queued requests take minutes on a slow link.
 size_t count_leaks(World& world, const Node& node, const uint64_t& records_fed) {
-  constexpr Duration kQuiet = seconds(25), kLongestCopy = seconds(180);
+  constexpr Duration kQuiet = seconds(25), kLongestCopy = seconds(900);
   const Instant limit = world.now() + kLongestCopy;
   Instant fed_at = world.now();
   while (node.process->driver().pending() > 0 && world.now() < std::min(fed_at + kQuiet, limit)) {
@@ -292,10 +298,8 @@ Duration Simulation::time_for_crashes(bool crawls) const {
   Duration loading{};
   for (const NodePlan& node : plan_.nodes)
     loading = std::max(loading, node.reloads ? node.loading : Duration());
-  int64_t items = 0;
-  for (const JobPlan& job : plan_.jobs) items += job.items * std::ssize(job.tasks) * runs_of(job);
   const Duration attempt = crawls ? kCrawlersHold : kPause + loading;
-  return attempt * kCrashesPerMachine * (items / kCrashingItemEvery + (crawls ? 1 : 0));
+  return attempt * kCrashesPerMachine * (items_of(plan_) / kCrashingItemEvery + (crawls ? 1 : 0));
 }
 
 // The machine that is to decide between two texts has 1 s per token for that.
@@ -395,13 +399,15 @@ bool Simulation::lacked_honest_voters(const Researcher& researcher) {
 Simulation::Verdict Simulation::run() {
   Instant limit = plan_.healed + ends_within();
   const auto run_next = [&] {
+    constexpr Duration kPerItem = seconds(120);
     if (world_.agenda.run_next(limit)) return true;
     limit = plan_.healed + ends_within() + time_for_contested_segments();
     // Each item then waits for the vote of an intruder or a crawler, so the job only has to keep
     // finishing items.
     const bool may_hold = !intruders_.empty() || std::ranges::any_of(plan_.nodes, is_crawler);
+    const Duration most = std::max(4 * kEndsWithin, kPerItem * items_of(plan_));
     if (may_hold && has_one_honest_owner())
-      limit = std::clamp(last_finished_ + seconds(120), limit, limit + 4 * kEndsWithin);
+      limit = std::clamp(last_finished_ + kPerItem, limit, limit + most);
     return world_.agenda.run_next(limit);
   };
   bool over = false;
