@@ -70,15 +70,16 @@ bool is_repair(const Vote* vote) {
          !vote->responses.front().repairable().empty();
 }
 
-// Also across other bytes of the model. The text would otherwise stay a draft beside its repair,
-// and divide the honest machines.
-Votes repaired_votes(const Votes& latest) {
+// A repair holds even if its own vote was replaced, and across other bytes of the model. The text
+// would otherwise stay a draft beside its repair, and divide the honest machines.
+Votes repaired_votes(const Votes& latest, const Votes& all) {
   Votes repaired;
-  for (auto vote = latest.begin(); vote != latest.end(); ++vote) {
+  for (const Vote* vote : latest) {
     const auto repairs_it = [&](const Vote* later) {
-      return is_repair(later) && later->rejected((*vote)->text) && !later->refuted((*vote)->text);
+      return is_repair(later) && vote->precedes(*later) && later->rejected(vote->text) &&
+             !later->refuted(vote->text);
     };
-    if (std::any_of(vote + 1, latest.end(), repairs_it)) repaired.push_back(*vote);
+    if (std::ranges::any_of(all, repairs_it)) repaired.push_back(vote);
   }
   return repaired;
 }
@@ -232,7 +233,7 @@ Decision decide(const Ballot& ballot, const VotingRules& rules, Settlement settl
   const auto repairs = std::ranges::count_if(trusted, is_repair);
   out.was_repaired = repairs > 0;
   if (out.was_repaired && std::cmp_less_equal(repairs, wire::TextCheck::kMaxRepairs))
-    out.repaired = repaired_votes(standing);
+    out.repaired = repaired_votes(standing, trusted);
   for (const Vote* vote : out.repaired) std::erase(standing, vote);
   set_aside_unchecked_texts(settled, standing);
   const auto agrees = [&](const Vote* vote) {

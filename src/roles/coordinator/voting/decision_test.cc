@@ -197,6 +197,14 @@ TEST(Decision, NeitherANearTieNorARepairContradictsAText) {
   EXPECT_EQ(winners(ballot).size(), 2U);
 }
 
+TEST(Decision, ARepairHoldsAfterItsMachineHasRepairedAnotherText) {
+  const Ballot ballot{{text("a", 1, 1), text("b", 2, 2), text("c", 3, 3, {1}, /*repairs=*/true),
+                       text("c", 4, 4, {2}, /*repairs=*/true)}};
+  const Decision decision = decide(ballot, {});
+  EXPECT_EQ(machines_of(decision.standing), MachineList{"c"});
+  EXPECT_EQ(machines_of(decision.repaired), (MachineList{"a", "b"}));
+}
+
 TEST(Decision, ATextOfOtherBytesOfTheModelIsRepairedAndStillContradicts) {
   Ballot ballot{{text("a", 1, 1), text("b", 2, 2, {1}, /*repairs=*/true)}};
   ballot.votes[0].model_digest = "other";
