@@ -143,7 +143,9 @@ std::string ProgressView::reason_of(const pb::JobRow& row) {
 
 void ProgressView::show(const pb::JobRow& row, std::chrono::steady_clock::time_point now) {
   shown_at_ = now;
-  const std::string& limit = row.activity().limit();
+  // Beside the bar, the remedy for a dispute would be cut off.
+  const bool is_disputed = terminal_ && wire::waiting_cause(row) == Cause::kVotesDiffer;
+  const std::string& limit = is_disputed ? row.reason() : row.activity().limit();
   const bool is_wanted =
       !invocation().hides_pool() || to_cause(row.activity().limit_cause()) == Cause::kTokenLimit;
   if (!limit.empty() && is_wanted && shown_limits_.insert(limit).second) mention(limit);

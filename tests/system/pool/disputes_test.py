@@ -7,6 +7,7 @@ from pathlib import Path
 
 from tests.support.programs import NEOX
 from tests.support.sleeping import WRONG, SleepingPool
+from tests.support.terminal import on_terminal
 
 QUICK = 0.002
 
@@ -78,6 +79,15 @@ class Disputes(unittest.TestCase):
         self.assertRegex("\n".join(run.end()[1:]), r"0 of \d+ checks of trusted machines")
         self.pool.add(QUICK, token)
         self.assert_disputed()
+
+    def test_a_terminal_shows_the_remedy_while_the_job_waits(self) -> None:
+        self.ask(6)
+        self.pool.add(QUICK, self.pool.up(WRONG))
+        command = [self.pool.program, "run", "--llm_name", NEOX, "--tasks", str(self.questions), "--quorum_wait", "3"]
+        screen = on_terminal(command, str(self.questions.parent), self.pool.address())
+        self.assertEqual(screen.code, 1, screen.text)
+        waiting, _, _ = screen.written.partition("|Tasks|")
+        self.assertIn("--force", waiting)
 
     def test_trusted_machines_check_each_other(self) -> None:
         self.ask(100)
