@@ -71,6 +71,16 @@ class Disputes(unittest.TestCase):
         self.run_job("--redundancy", "1")
         self.assertNotIn('"run":3', self.pool.muster("jobs", "--json").stdout.replace(" ", ""))
 
+    def test_a_repaired_machine_computes_its_lone_answers_again(self) -> None:
+        self.ask(20)
+        token = self.pool.up(WRONG)
+        self.assertEqual(self.run_job("--redundancy", "1")[:2], (0, 0.0))
+        sound = self.pool.add(QUICK, token)
+        self.assert_disputed("--limit", "1")
+        sound.stop()
+        Path(self.pool.engines[0].folder, "wrong").unlink()
+        self.assertEqual(self.run_job("--redundancy", "1", "--quorum_wait", "1")[:2], (0, 1.0))
+
     def test_a_trusted_job_without_checks_says_so_and_gets_them_when_it_is_repeated(self) -> None:
         self.ask(20)
         token = self.pool.up(WRONG, "--redundancy", "trusted")

@@ -158,7 +158,15 @@ std::optional<pb::ItemResult> best_answer(const StoredAnswers::Answer& settled, 
   std::optional<OpenAnswers::Settled> where;
   if (answer) where = {settled.run, is_confirmed ? settled.at_ms : 0};
   pb::ItemResult found = open.find(digest, where);
-  if (found.open_votes().empty() || (is_confirmed && !has_dispute(found))) return answer;
+  if (is_confirmed && !has_dispute(found)) return answer;
+  if (found.open_votes().empty()) {
+    // An answer with dissent is a dispute itself, which must not be forgotten.
+    if (!answer || settled.is_own || !answer->dissent().empty()) return answer;
+    const auto is_doubted = [&](const pb::ItemVote& vote) {
+      return open.is_doubted(vote.machine(), settled.run);
+    };
+    return std::ranges::any_of(answer->votes(), is_doubted) ? std::nullopt : answer;
+  }
   if (answer && !is_confirmed) found.mutable_dissent()->Swap(answer->mutable_dissent());
   return found;
 }

@@ -186,7 +186,9 @@ TEST_P(AnswerRowsTest, ADisputeServesLaterRunsHoweverItsOwnHasEnded) {
     begin(row, state);
     save_votes(row, {open_votes(0, {-1, -9})});
     EXPECT_EQ(find(row).found(0).open_votes(0).votes(1).responses(0).loglikelihood(), -9);
-    ASSERT_EQ(find(later).found_size(), 2);
+    EXPECT_EQ(find(row).found_size(), 2);
+    ASSERT_EQ(find(later).found_size(), 1)
+        << "only a machine of the dispute has answered the other";
     EXPECT_TRUE(find(later).found(0).open_votes(0).is_disputed());
   }
   run_sql("UPDATE run_voters SET revoked = 1 WHERE machine = 'm0'");
@@ -220,6 +222,25 @@ TEST_P(AnswerRowsTest, ADisputeComesBeforeASingleVoteUntilForceOrTwoVotesEndIt) 
   settle(forced, {1});
   EXPECT_FALSE(is_disputed(0));
   EXPECT_FALSE(has_later_dispute(connection_->session(), forced));
+}
+
+TEST_P(AnswerRowsTest, ASingleVoteIsNotReusedOnceItsMachineWasInADispute) {
+  const auto run_at = [&](const std::string& job, const std::string& researcher = "first") {
+    pb::JobRow row = run_of(job, researcher);
+    row.set_accepted_at_ms(++now_ms_);
+    row.set_state(pb::JOB_STATE_FAILED);
+    write_row(connection_->session(), row);
+    return row;
+  };
+  const auto reused = [&] { return find(run_of("ff", "first")).found_size(); };
+  const pb::JobRow alone = run_at("a1");
+  settle(alone, {1, 2});
+  save_votes(run_at("a2", "second"), {open_votes(99, {-1, -9})});
+  EXPECT_EQ(reused(), 2) << "another researcher's dispute";
+  save_votes(run_at("a3"), {open_votes(99, {-1, -9})});
+  EXPECT_EQ(reused(), 1) << "two votes stay";
+  settle(run_at("a4"), {1});
+  EXPECT_EQ(reused(), 2) << "a later vote";
 }
 
 TEST_P(AnswerRowsTest, ALaterDisputeComesBeforeTwoVotesAlsoFromAPrivateRun) {

@@ -62,6 +62,26 @@ pb::ItemResult OpenAnswers::read(const wire::RunKey& run, std::vector<pb::OpenVo
   return found;
 }
 
+bool OpenAnswers::is_doubted(const std::string& machine, const wire::RunKey& run) {
+  if (!parties_) parties_ = parties_to_disputes(sql_, scope_.model, 0);
+  return std::ranges::any_of(*parties_, [&](const auto& entry) {
+    if (!entry.second.contains(machine)) return false;
+    const Source& later = source_of(entry.first);
+    const auto disagrees = [&](const std::string& other) {
+      return other != machine && !later.revoked.contains(other);
+    };
+    return wire::is_over(later.row.state()) && std::ranges::any_of(entry.second, disagrees) &&
+           later.row.accepted_at_ms() >= source_of(run).row.accepted_at_ms() &&
+           wire::reuse_scope(later.row).researcher == scope_.researcher;
+  });
+}
+
+bool OpenAnswers::has_doubted_vote(const pb::ItemResult& found, const wire::RunKey& run) {
+  return std::ranges::any_of(found.open_votes(), [&](const pb::OpenVotes& part) {
+    return part.votes_size() == 1 && is_doubted(part.votes(0).machine(), run);
+  });
+}
+
 pb::ItemResult OpenAnswers::find(const std::string& digest, const std::optional<Settled>& answer) {
   const auto runs = located_.find(digest);
   if (runs == located_.end()) return {};
@@ -88,7 +108,8 @@ pb::ItemResult OpenAnswers::find(const std::string& digest, const std::optional<
     pb::ItemResult found = read(*run, runs->second.at(*run));
     const bool is_first_vote = !answer && wire::is_over(row.state()) && !has_dispute(best) &&
                                wire::reuse_scope(row).submitter == scope_.submitter;
-    if (has_dispute(found) || (is_first_vote && !found.open_votes().empty()))
+    if (has_dispute(found) ||
+        (is_first_vote && !found.open_votes().empty() && !has_doubted_vote(found, *run)))
       best = std::move(found);
   }
   return best;
@@ -96,11 +117,11 @@ pb::ItemResult OpenAnswers::find(const std::string& digest, const std::optional<
 
 bool has_later_dispute(soci::session& sql, const pb::JobRow& run) {
   const wire::ReuseScope scope = wire::reuse_scope(run);
-  const auto is_of_researcher = [&](const wire::RunKey& other) {
-    return other != wire::run_key(run) &&
-           wire::reuse_scope(read_abridged_row(sql, other)).researcher == scope.researcher;
+  const auto is_of_researcher = [&](const auto& entry) {
+    return entry.first != wire::run_key(run) &&
+           wire::reuse_scope(read_abridged_row(sql, entry.first)).researcher == scope.researcher;
   };
-  return std::ranges::any_of(runs_with_disputes(sql, scope.model, run.accepted_at_ms()),
+  return std::ranges::any_of(parties_to_disputes(sql, scope.model, run.accepted_at_ms()),
                              is_of_researcher);
 }
 

@@ -42,6 +42,10 @@ class OpenAnswers {
   [[nodiscard]] pb::ItemResult find(const std::string& digest,
                                     const std::optional<Settled>& answer);
 
+  // Whether that run, or a later one of the researcher, has ended with the machine in a dispute. A
+  // vote that only this machine gave in that run is then not reused.
+  [[nodiscard]] bool is_doubted(const std::string& machine, const wire::RunKey& run);
+
  private:
   struct Source {
     pb::JobRow row;  // Abridged. Empty if there is no such run.
@@ -49,6 +53,7 @@ class OpenAnswers {
   };
   const Source& source_of(const wire::RunKey& run);
   pb::ItemResult read(const wire::RunKey& run, std::vector<pb::OpenVotes> parts);
+  bool has_doubted_vote(const pb::ItemResult& found, const wire::RunKey& run);
 
   soci::session& sql_;
   wire::ReuseScope scope_;
@@ -56,6 +61,7 @@ class OpenAnswers {
   bool only_own_;
   std::map<std::string, OpenVotesByRun> located_;
   std::map<wire::RunKey, Source> sources_;
+  std::optional<PartiesByRun> parties_;  // Read when it is first needed.
 };
 
 bool has_dispute(const pb::ItemResult& found);

@@ -83,8 +83,7 @@ std::map<std::string, OpenVotesByRun> read_open_votes(soci::session& sql, const 
   return found;
 }
 
-std::vector<wire::RunKey> runs_with_disputes(soci::session& sql, const std::string& model,
-                                             int64_t since_ms) {
+PartiesByRun parties_to_disputes(soci::session& sql, const std::string& model, int64_t since_ms) {
   std::string job, data;
   long long run = 0;
   soci::statement rows =
@@ -96,12 +95,14 @@ std::vector<wire::RunKey> runs_with_disputes(soci::session& sql, const std::stri
                    << list_of_what_is_over() << ")",
        soci::into(job), soci::into(run), soci::into(data));
   rows.execute();
-  std::set<wire::RunKey> runs;
+  PartiesByRun parties;
   while (rows.fetch()) {
     pb::OpenVotes part;
-    if (from_text(data, part) && part.is_disputed()) runs.insert({job, static_cast<uint32_t>(run)});
+    if (!from_text(data, part) || !part.is_disputed()) continue;
+    auto& machines = parties[{job, static_cast<uint32_t>(run)}];
+    for (const pb::StoredVote& vote : part.votes()) machines.insert(vote.machine());
   }
-  return {runs.begin(), runs.end()};
+  return parties;
 }
 
 void read_open_texts(soci::session& sql, const std::string& model, const wire::RunKey& run,

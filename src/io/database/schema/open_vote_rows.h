@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,9 +26,10 @@ void write_open_votes(soci::session& sql, const std::string& model, const wire::
 using OpenVotesByRun = std::map<wire::RunKey, std::vector<pb::OpenVotes>>;
 std::map<std::string, OpenVotesByRun> read_open_votes(soci::session& sql, const std::string& model,
                                                       const std::vector<std::string>& digests);
-// The runs with a disputed item that had not ended at this Unix time.
-std::vector<wire::RunKey> runs_with_disputes(soci::session& sql, const std::string& model,
-                                             int64_t since_ms);
+// The machines that have voted on disputed items, for the runs that had not ended at this Unix
+// time.
+using PartiesByRun = std::map<wire::RunKey, std::set<std::string>>;
+PartiesByRun parties_to_disputes(soci::session& sql, const std::string& model, int64_t since_ms);
 // Gives one of those parts its texts, unless they are missing or damaged.
 void read_open_texts(soci::session& sql, const std::string& model, const wire::RunKey& run,
                      pb::OpenVotes& part);
