@@ -1,6 +1,7 @@
 #include "roles/server/stored_result.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "roles/server/lending/lending.h"
 #include "roles/server/lending/suitability.h"
@@ -9,6 +10,7 @@
 #include "wire/model/text_cuts.h"
 #include "wire/results/grades.h"
 #include "wire/route.h"
+#include "wire/runs/redundancy.h"
 
 namespace muster::roles::server {
 
@@ -38,17 +40,21 @@ bool can_correct_scores(const Situation& pool, const pb::JobRow& run) {
          machines_that_can_vote(pool, run.model()) > 0;
 }
 
+bool lacks_first_checks(const pb::JobRow& run) {
+  int64_t items = 0, alone = 0;
+  for (const pb::TaskResult& task : run.result().tasks()) {
+    items += task.items();
+    alone += task.items_trusted_alone();
+  }
+  return alone > 0 && std::cmp_less(items - alone, wire::kRequiredChecks);
+}
+
 }  // namespace
 
 bool is_result_sufficient(const Situation& pool, const pb::JobRow& run) {
   if (run.state() != pb::JOB_STATE_DONE || can_correct_scores(pool, run)) return false;
   if (std::ranges::any_of(run.result().tasks(), wire::has_cache_cuts)) return false;
-  const auto has_no_check = [](const pb::TaskResult& task) {
-    return task.items_trusted_alone() == task.items();
-  };
-  const bool is_unchecked =
-      run.request().trusted_alone() && std::ranges::all_of(run.result().tasks(), has_no_check);
-  uint32_t least = is_unchecked ? 1 : UINT32_MAX;
+  uint32_t least = lacks_first_checks(run) ? 1 : UINT32_MAX;
   for (const pb::TaskResult& task : run.result().tasks()) {
     // With --redundancy auto or trusted, single votes are what the user asked for.
     const int64_t unwanted =

@@ -30,6 +30,24 @@ TEST(StoredResultTest, MissingVotesAreComputedOnceThePoolCan) {
   EXPECT_FALSE(is_sufficient());
 }
 
+TEST(StoredResultTest, MissingFirstChecksAreDoneOnceThePoolCan) {
+  PoolForTest pool;
+  pb::JobRow run;
+  run.set_state(pb::JOB_STATE_DONE);
+  pb::TaskResult& task = *run.mutable_result()->add_tasks();
+  task.set_items(60);
+  const auto is_sufficient_with = [&](int64_t checks) {
+    task.set_items_below(60 - checks);
+    task.set_items_trusted_alone(60 - checks);
+    return is_result_sufficient(pool.situation(), run);
+  };
+  pool.join("first");
+  EXPECT_TRUE(is_sufficient_with(0));
+  pool.join("second");
+  EXPECT_FALSE(is_sufficient_with(4));
+  EXPECT_TRUE(is_sufficient_with(5));
+}
+
 TEST(StoredResultTest, OutdatedMetricsAreComputedAgainOnceThePoolCan) {
   PoolForTest pool;
   pb::JobRow run;

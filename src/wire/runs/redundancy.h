@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <vector>
 
@@ -7,6 +8,9 @@
 
 // The values of --redundancy, and the fields of a request that hold them.
 namespace muster::wire {
+
+// Under --redundancy trusted, each machine's first answers are always checked.
+constexpr size_t kRequiredChecks = 5;
 
 inline std::vector<std::string> redundancy_values() {
   return {"1", "2", "3", "4", "5", "auto", "trusted"};

@@ -5,12 +5,12 @@
 #include "base/check.h"
 #include "base/probe.h"
 #include "roles/coordinator/state/lease_order.h"
+#include "wire/runs/redundancy.h"
 
 namespace muster::roles::coordinator {
 namespace {
 
 constexpr uint64_t kOneInChecked = 20;  // Items of a trusted machine that others answer too.
-constexpr size_t kRequiredChecks = 5;   // The first answers of each trusted machine.
 
 }  // namespace
 
@@ -150,7 +150,7 @@ void Items::require_first_checks(Item& item, const std::string& machine) {
   if (lone_voters_ != LoneVoters::kTrusted || item.is_ahead || item.votes.find(machine) == nullptr)
     return;
   ItemIndices& checks = required_checks_[machine];
-  if (checks.size() >= kRequiredChecks) return;
+  if (checks.size() >= wire::kRequiredChecks) return;
   checks.insert(item.index());
   item.is_required_check = true;
 }
