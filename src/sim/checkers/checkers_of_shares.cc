@@ -116,13 +116,14 @@ class MachinesAreShared final : public Checker {
   }
   // What one of the two researchers gives back goes to the other, unless it replaces a missing
   // storage node. Such a machine counts for its present holder. Once it is given back, the shares
-  // must be even without it.
+  // must be even without it. Shares that are even now are fair, however long a recall takes.
   [[nodiscard]] bool is_unfair(const Side& rich, const Side& poor) const {
     const size_t to_store = poor.promised > 0 && members().size() < 2 ? 1 : 0;
     const size_t to_rich = poor.promised - to_store;
     const size_t of_rich = rich.has - rich.promised + to_rich,
                  of_poor = poor.has - to_rich + rich.promised;
-    return of_rich >= of_poor + 2 && poor.lacks > rich.promised && has_for(rich, poor);
+    return rich.has >= poor.has + 2 && of_rich >= of_poor + 2 && poor.lacks > rich.promised &&
+           has_for(rich, poor);
   }
   void look() {
     std::erase_if(shares_, [&](const auto& entry) { return !is_live(entry.first); });
