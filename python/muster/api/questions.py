@@ -10,7 +10,7 @@ from typing import Any
 
 from muster.api.cells import plain_column
 from muster.api.errors import UsageError
-from muster.api.image_cells import ImageWriter
+from muster.api.image_cells import ImageWriter, rows_with_files
 from muster.api.options import Tasks
 
 # Rows as dictionaries, prompts as strings or conversations, a dictionary of columns, or a DataFrame.
@@ -35,8 +35,7 @@ def with_questions(tasks: Tasks, questions: Questions, options: Mapping[str, obj
         images = ImageWriter(path.parent, options)
         with path.open("w") as file:
             for cells in zip(*columns.values(), strict=True):
-                row = {name: images.cell(name, cell) for name, cell in zip(columns, cells, strict=True)}
-                print(json.dumps(row, default=images.encode), file=file)
+                print(images.line(dict(zip(columns, cells, strict=True))), file=file)
         if index:
             path.with_suffix(".task.json").write_text(json.dumps({"index_columns": list(index)}))
         yield [*named, path]
@@ -55,7 +54,7 @@ def _table_of(questions: Any) -> tuple[_Columns, _Columns]:
     elif isinstance(source, Mapping):
         columns, labels = _join_columns(source)
     else:
-        columns = _columns_of_rows(list(source))
+        columns = _columns_of_rows(rows_with_files(source))
     return columns, _index_columns(labels, columns)
 
 
