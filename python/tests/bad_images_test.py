@@ -53,6 +53,9 @@ def test_worker_gets_a_failure_for_each_bad_item_and_answers_for_the_rest(tmp_pa
         (request(image_file(b"")), "unsupported", "not a valid PNG or JPEG"),
         (request(claiming(8000, 5001)), "unsupported", "more than 40 megapixels"),
         (request(claiming(100_000, 100_000)), "unsupported", "more than 40 megapixels"),
+        (request(*[claiming(8000, 5000)] * 8, context=context * 8), "data loss", "cannot decode the image"),
+        (request(*[claiming(8000, 5000)] * 8, GOOD, context=context * 9), "unsupported", "the limit is 320 in total"),
+        (request(*[GOOD] * 20, context=context * 20), "unsupported", "tokens after image 10 of 20"),
         (request(image_file(GOOD.data[:-200])), "data loss", "cannot decode the image"),
         (request(image_file(jpeg.data[:-50])), "data loss", "cannot decode the image"),
         (request(noise(4, 500, 2)), "unsupported", "the processor refuses the images: ValueError: absolute aspect"),
@@ -90,13 +93,21 @@ def test_worker_gets_a_failure_for_each_bad_item_and_answers_for_the_rest(tmp_pa
     ],
 )
 def test_settings_that_fail_on_an_image_spare_the_running_text(idefics, arguments, message, monkeypatch):
-    monkeypatch.setattr(processor_module, "_MAX_GIB", 1)
+    monkeypatch.setattr(processor_module, "_MAX_BYTES", 1 << 30)
     directory, made, processor, files = idefics
     engine = tiny.load(directory, processor=option(files, do_image_splitting=False, **arguments))
     text = ask(processor, "No image")
     (answer,), failure = tiny.answers(engine, [[text], [ask(processor, "@?", GOOD)]])
     assert failure.code is Code.UNSUPPORTED and message in str(failure)
     assert answer.token_ids == tiny_vision.reference(made, processor, text)[0]
+
+
+def test_decoding_is_under_the_guard(idefics, monkeypatch):
+    monkeypatch.setattr(processor_module, "_MAX_BYTES", 0)
+    monkeypatch.setattr(processor_module, "decode", lambda file: bytearray(1 << 30))
+    directory, _, processor, files = idefics
+    (failure,) = tiny.answers(tiny.load(directory, processor=option(files)), [[ask(processor, "@?", GOOD)]])
+    assert failure.code is Code.UNSUPPORTED and "needs more than 0 GiB" in str(failure)
 
 
 def settings(idefics, own=(), for_images=(), **arguments):

@@ -10,6 +10,7 @@ import torch
 import transformers
 from tiny_vision import ask, noise, option, reference
 
+from muster.engine.base.errors import Code
 from muster.engine.base.requests import Loglikelihood
 from muster.engine.images import processor as processor_module
 from muster.engine.images.vision import BATCHED_FAMILIES
@@ -44,6 +45,12 @@ def tower_calls(engine, monkeypatch):
     return count_calls(tower, "forward", monkeypatch)
 
 
+def image_calls(engine, monkeypatch):
+    """Those of the decoder, and those of the processor."""
+    images = engine._vision.processor._processor.image_processor
+    return count_calls(processor_module, "decode", monkeypatch), count_calls(images, "preprocess", monkeypatch)
+
+
 @pytest.mark.parametrize("family", tiny_vision.FAMILIES)
 def test_texts_equal_those_of_transformers(family, tmp_path, monkeypatch, capsys):
     made, processor, engine = load(family, tmp_path)
@@ -59,7 +66,10 @@ def test_texts_equal_those_of_transformers(family, tmp_path, monkeypatch, capsys
     expected = [reference(made, processor, request) for request in requests]
     assert expected[0][1] != pytest.approx(expected[1][1], abs=1e-3)
     encodings, inputs = tower_calls(engine, monkeypatch), tiny.watch_inputs(engine)
+    decodings, calls = image_calls(engine, monkeypatch)
     assert_equal(tiny.results(engine, requests), expected)
+    # Another family's processor sees a prompt's images together, so it gets SECOND again beside TALL.
+    assert (len(decodings), len(calls)) == (3 if family in BATCHED_FAMILIES else 4, 3)
     assert (max(map(len, inputs)) > 2) == (family in BATCHED_FAMILIES)
 
     for is_evicted in (False, True):
@@ -115,6 +125,89 @@ def test_without_room_for_states_texts_stay_equal(qwen, monkeypatch):
     requests = [ask(processor, text, image) for text in ("@Which?", "@Why?") for image in (FIRST, SECOND)]
     assert_equal(tiny.results(engine, requests), [reference(made, processor, request) for request in requests])
     assert len(encodings) == 2
+
+
+def test_a_lease_processes_each_image_once_and_holds_few_pixels(qwen, monkeypatch):
+    directory, _, processor, files = qwen
+    items = [[ask(processor, text, noise(seed), count=3)] for text in ("@Which?", "@Why not?") for seed in range(5)]
+    expected = tiny.answers(tiny.load(directory, processor=option(files)), items)
+    monkeypatch.setattr(processor_module, "_AHEAD_BYTES", 1)
+    engine, held = tiny.load(directory, processor=option(files)), []
+    decodings, calls = image_calls(engine, monkeypatch)
+    engine._network.base.model.visual.register_forward_pre_hook(lambda *_: held.append(len(decodings) - len(held)))
+    assert tiny.answers(engine, items) == expected
+    assert (len(decodings), len(calls), held) == (5, 5, [1] * 5)
+
+
+def test_checks_pass_waiting_images_and_a_withdrawal_frees_pixels(qwen, monkeypatch):
+    directory, _, processor, files = qwen
+    monkeypatch.setattr(processor_module, "_AHEAD_BYTES", 1)
+    engine = tiny.load(directory, processor=option(files))
+    decodings, _ = image_calls(engine, monkeypatch)
+    lease = Lease({seed: [ask(processor, "@?", noise(seed))] for seed in range(3)})
+    lease.step(engine)
+    assert not engine.has_room()
+    lease.withdraw([seed for seed in range(3) if (noise(seed),) == decodings[0]])
+    assert engine.has_room()
+    lease.extend({3: [replace(ask(processor, "@?", TALL, count=1), drafts=((5,),))]})
+    lease.step(engine)
+    assert decodings[1:] == [(TALL,)]
+
+
+@pytest.mark.parametrize("is_processor_short", [False, True])
+def test_pixels_that_find_no_room_are_computed_again(is_processor_short, qwen, monkeypatch):
+    directory, made, processor, files = qwen
+    engine = tiny.load(directory, processor=option(files))
+    decode = processor_module.decode
+
+    def decode_alone(file):
+        if engine._vision.processor._held:
+            raise MemoryError
+        return decode(file)
+
+    monkeypatch.setattr(processor_module, *("decode", decode_alone) if is_processor_short else ("_MAX_HELD_BYTES", 0))
+    _, calls = image_calls(engine, monkeypatch)
+    request = ask(processor, "@ and @?", FIRST, TALL)
+    assert_equal(tiny.results(engine, [request]), [reference(made, processor, request)])
+    assert len(calls) == 4
+
+
+@pytest.mark.parametrize("text", ["@Which?", "Without a batch: @"])
+@pytest.mark.parametrize("running", [0, 1])
+def test_a_full_gpu_frees_its_caches_and_fails_only_an_image_that_never_fits(text, running, qwen):
+    directory, made, processor, files = qwen
+    engine = tiny.load(directory, processor=option(files))
+    engine.device = "cuda"
+    tiny.results(engine, [ask(processor, "@?", FIRST)])
+    tall_patches, shortages = 40, []
+
+    def allocate(_, inputs):
+        is_full = engine._vision.features.size_bytes or engine._texts.prefixes.size_bytes or engine._texts._active
+        if is_full or len(inputs[0]) == tall_patches:
+            shortages.append(len(inputs[0]))
+            raise torch.OutOfMemoryError("CUDA out of memory")
+
+    engine._network.base.model.visual.register_forward_pre_hook(allocate)
+    others = [ask(processor, "No image", count=9)] * running
+    fitting = [*others, ask(processor, text, SECOND)]
+    assert_equal(tiny.results(engine, fitting), [reference(made, processor, request) for request in fitting])
+    assert shortages
+
+    *answers, failure = tiny.answers(engine, [[request] for request in (*fitting, ask(processor, text, TALL))])
+    assert_equal([answer for (answer,) in answers], [reference(made, processor, request) for request in fitting])
+    assert (failure.code, failure.cause) == (Code.UNSUPPORTED, "") and "max_pixels" in str(failure)
+    assert 2 <= shortages.count(tall_patches) <= 3 and engine.batch_tokens.value == engine.batch_tokens.maximum
+
+
+def test_a_long_pass_on_a_gpu_repeats_grouped_heads(monkeypatch):
+    monkeypatch.setattr(products, "_MAX_QUADRATIC", 4)
+    query, key, value = (torch.randn(1, heads, 5, 8) for heads in (6, 2, 2))
+    attend = torch.nn.functional.scaled_dot_product_attention
+    repeats = count_calls(torch.Tensor, "repeat_interleave", monkeypatch)
+    with products.linear_memory_attention(torch.device("cuda"), 5):
+        output = attend(query, key, value, is_causal=True, enable_gqa=True)
+    assert len(repeats) == 2
+    assert torch.allclose(output, attend(query, key, value, is_causal=True, enable_gqa=True), atol=1e-6)
 
 
 def test_answers_arrive_between_images_and_the_tower_reports_progress(qwen, monkeypatch):

@@ -64,6 +64,10 @@ class Backend(abc.ABC):
     def step(self) -> Outcomes:
         """Computes about one batch, and returns the tasks that it finished. An exception fails all open tasks."""
 
+    def has_room(self) -> bool:
+        """False while the queued tasks hold so many pixels that further requests should wait unencoded."""
+        return True
+
     def compute(self, tasks: list[Task]) -> dict[Task, Output]:
         """Runs tasks on an idle engine until all are finished. Raises the first failure."""
         outputs: dict[Task, Output] = {}

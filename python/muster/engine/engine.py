@@ -90,6 +90,9 @@ class Engine(Backend):
     def load(self) -> tuple[int, int]:
         return self._texts.running_texts, self._texts.generated_tokens
 
+    def has_room(self) -> bool:
+        return self._vision is None or self._vision.processor.has_room
+
     def add(self, tasks: list[Task]) -> None:
         self._scores.add([task for task in tasks if isinstance(task, Sequence) and not task.lists_tokens])
         self._lists.add([task for task in tasks if isinstance(task, Sequence) and task.lists_tokens])
@@ -111,10 +114,12 @@ class Engine(Backend):
         """These modules need Pillow."""
         from muster.engine.images.processor import Processor
         from muster.engine.images.settings import load_processor
-        from muster.engine.images.vision import Vision
+        from muster.engine.images.vision import BATCHED_FAMILIES, Vision
 
         model = self.description
-        processor = Processor(load_processor(option, model.config, model.tokenizer), self.encoder, model.image_token)
+        loaded = load_processor(option, model.config, model.tokenizer)
+        is_separable = self._network.base.config.model_type in BATCHED_FAMILIES
+        processor = Processor(loaded, self.encoder, model.image_token, model.max_length, is_separable, self._tick)
         return Vision(self._network, processor, devices.cache_bytes(self._devices) // 8)
 
     def _images(self, request: Generate) -> PromptImages | None:
@@ -134,9 +139,18 @@ class Engine(Backend):
         if self._vision:
             self._vision.features.clear()
         devices.release_memory()
-        if self.device == "cuda":
-            failure = GpuFault("the GPU is out of memory even for one request")
-        return dict.fromkeys(failed, failure)
+        return {task: self._shortage(task, failure) for task in failed}
+
+    def _shortage(self, task: Task, error: EngineError) -> EngineError:
+        """Images that are too large say nothing against the card, and a new engine would fail on them again."""
+        if not (isinstance(task, Prompt) and task.images):
+            return GpuFault("the GPU is out of memory even for one request") if self.device == "cuda" else error
+        code, device = (Code.UNSUPPORTED, "GPU") if self.device == "cuda" else (Code.FAILED, "machine")
+        return EngineError(
+            code,
+            f"the {device} is out of memory for a prompt of {len(task.images.tokens)} tokens with its images; "
+            "lower max_pixels in --model_args, or the image size in processor_args if the model has no max_pixels",
+        )
 
     def _require_devices(self) -> None:
         try:

@@ -10,7 +10,7 @@ import numpy as np
 
 from muster.engine.backend import Backend, Output, Task
 from muster.engine.base.errors import NOT_FINITE, Code, EngineError, as_engine_error
-from muster.engine.base.requests import Generation, ListedScore, PoolGeneration, Request, Result
+from muster.engine.base.requests import Generate, Generation, ListedScore, PoolGeneration, Request, Result
 from muster.engine.scoring.sequences import ListedScores, Sequence, summarize
 
 
@@ -23,6 +23,14 @@ class Answer:
     request: int | None = None
     is_cut: bool = False  # A prompt lost its start to fit the model.
     input_hash: int = 0
+
+
+@dataclass(frozen=True)
+class _Arrival:
+    """Items of one message that have the same images, and are not encoded yet."""
+
+    items: list[int]
+    checks_images: bool  # Checks go before new texts, also while both wait for room.
 
 
 def _input_hash(task: Task) -> int:
@@ -39,7 +47,7 @@ class Lease:
 
     def __init__(self, items: Mapping[int, list[Request]]) -> None:
         self._items: dict[int, list[Request]] = {}
-        self._arrivals: list[list[int]] = []  # The items that are not encoded yet, by message.
+        self._arrivals: list[_Arrival] = []
         self._tasks: dict[int, list[list[Task]]] = {}  # By item and request.
         self._owners: dict[Task, int] = {}  # Of the tasks that the engine has.
         self._outputs: dict[Task, Output] = {}
@@ -57,7 +65,14 @@ class Lease:
     def extend(self, items: Mapping[int, list[Request]]) -> None:
         self.withdraw(items)
         self._items.update(items)
-        self._arrivals.append(list(items))
+        groups: dict[tuple[str, ...], list[int]] = {}
+        for item, requests in items.items():
+            digests = (file.digest for request in requests if isinstance(request, Generate) for file in request.images)
+            groups.setdefault(tuple(dict.fromkeys(digests)), []).append(item)
+        for images, group in sorted(groups.items()):
+            has_drafts = any(isinstance(one, Generate) and one.drafts for item in group for one in items[item])
+            self._arrivals.append(_Arrival(group, checks_images=bool(images) and has_drafts))
+        self._arrivals.sort(key=lambda arrival: not arrival.checks_images)
 
     def withdraw(self, items: Iterable[int]) -> None:
         unfinished = []
@@ -76,11 +91,12 @@ class Lease:
         return [Answer(item, error) for item in items]
 
     def step(self, engine: Backend) -> list[Answer]:
-        """Gives the engine the items of a new message, or else computes one batch. Returns the new answers."""
+        """Gives the engine new items if it has room, or else computes one batch. Returns the new answers."""
         self._engine = engine
         answers: list[Answer] = []
         try:
-            for answer in self._submit(engine) if self._arrivals else self._compute(engine):
+            can_submit = self._arrivals and (not self._owners or engine.has_room())
+            for answer in self._submit(engine) if can_submit else self._compute(engine):
                 answers.append(answer)
                 self.withdraw([answer.item])
         except Exception as error:
@@ -89,7 +105,7 @@ class Lease:
 
     def _submit(self, engine: Backend) -> Iterator[Answer]:
         owners: dict[Task, int] = {}
-        for item in self._arrivals.pop(0):
+        for item in self._arrivals.pop(0).items:
             if item not in self._items or item in self._tasks:
                 continue
             if answer := self._encode(engine, item):
@@ -117,7 +133,9 @@ class Lease:
             try:
                 tasks = engine.tasks(request)
             except Exception as error:
-                return Answer(item, as_engine_error(error, Code.UNSUPPORTED), index)
+                failure = as_engine_error(error, Code.UNSUPPORTED).with_traceback(None)
+                failure.__cause__ = failure.__context__ = None  # Their tracebacks would keep decoded images.
+                return Answer(item, failure, index)
             self._tasks[item].append(tasks)
         return None if self._unfinished(item) else self._answer(item)
 

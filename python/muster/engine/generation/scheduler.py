@@ -67,6 +67,8 @@ class Scheduler:
         self._vision = vision
         self._steps_until_image = 0
         self._is_reading_images = False
+        self._crowded_out: Prompt | None = None  # Its images did not fit beside running texts, so it waits for them.
+        self._retried: Prompt | None = None  # Its images did not fit in the last step, although no text was running.
         self._budget = 0
         self._waiting: collections.deque[Prompt] = collections.deque()
         self._rows: dict[Prompt, Continuation] = {}
@@ -105,12 +107,21 @@ class Scheduler:
         self._rows = {prompt: row for prompt, row in self._rows.items() if prompt not in tasks}
         self._active = {row: prompt for row, prompt in self._active.items() if prompt not in tasks}
         self._suspects.difference_update(tasks)
+        if self._crowded_out in tasks:
+            self._crowded_out = None
+        if self._retried in tasks:
+            self._retried = None
         if not self._active:
             self._batch = None
 
     def step(self) -> Finished:
         """Runs a pass for the starting texts. If none is left after it, advances the running ones by a token."""
         self._is_decoding = self._is_reading_images = False
+        finished = self._step()
+        self._retried = None
+        return finished
+
+    def _step(self) -> Finished:
         if not self._active and not self._is_batched(self._waiting[0]):
             self._is_running_alone = True
             try:
@@ -138,11 +149,12 @@ class Scheduler:
         return finished
 
     def recover(self, error: EngineError, is_shortage: bool) -> list[Prompt]:
-        """Plans another attempt after a failed step. Returns the prompt at fault once it has failed alone."""
-        if self._is_reading_images and not (is_shortage and self._active):  # The batch is intact.
-            failed = [self._waiting[0]]
-            self.drop(failed)
-            return failed
+        """Plans another attempt after a failed step. Returns the prompt at fault once it has failed alone.
+
+        After a shortage, the caller frees all caches before the next step.
+        """
+        if self._is_reading_images:
+            return self._recover_from_images(self._waiting[0], is_shortage)
         active = list(self._active.values())
         self._waiting.extendleft(reversed(active))
         self._active, self._batch = {}, None
@@ -162,6 +174,21 @@ class Scheduler:
         failed = [self._waiting[0]]
         self.drop(failed)
         return failed
+
+    def _recover_from_images(self, prompt: Prompt, is_shortage: bool) -> list[Prompt]:
+        """The batch is intact. Smaller passes would not help, because images take one pass of any length."""
+        if not is_shortage or prompt is self._retried:
+            self.drop([prompt])
+            return [prompt]
+        if prompt in self._rows and self._rows[prompt].draft is not None:  # It cannot resume in the middle.
+            del self._rows[prompt]
+        if self._active:
+            self._crowded_out = prompt
+            log(f"out of memory on an image; trying again after {len(self._active)} running texts")
+        else:
+            self._retried, self._batch = prompt, None
+            log("out of memory on an image; trying again with empty caches")
+        return []
 
     @functools.cached_property
     def _configured(self) -> Decoding | None:
@@ -195,6 +222,7 @@ class Scheduler:
     def _run_alone(self, prompt: Prompt) -> Finished:
         if prompt.decoding or self._configured:
             max_one_pass = self._probe.limits.stable if self._probe.is_causal else 0
+            self._is_reading_images = prompt.images is not None
             with self._showing(prompt.images) as arguments:
                 unbatched.finish(self._network, self._row(prompt), max_one_pass, self._advance, **arguments)
             return self._close(self._waiting.popleft())
@@ -235,7 +263,8 @@ class Scheduler:
             if images := row.prompt.images:
                 keys = row.prompt.keys[: images.end]
                 start = self.prefixes.find(context_keys(row))[1] or computed.get(keys)
-                if not start and (rows or (batch.running and self._steps_until_image > 0)):
+                must_wait = self._steps_until_image > 0 or self._waiting[0] is self._crowded_out
+                if not start and (rows or (batch.running and must_wait)):
                     break
                 if not start:
                     start = computed[keys] = self._read_images(images)

@@ -1,6 +1,9 @@
 """Decodes a client's image."""
 
+import contextlib
 import io
+import math
+from collections.abc import Iterator, Sequence
 
 from PIL import Image, UnidentifiedImageError
 
@@ -8,7 +11,7 @@ from muster.engine.base.errors import Code, EngineError, is_out_of_memory, print
 from muster.engine.base.requests import ImageFile
 
 _FORMATS = ("PNG", "JPEG")  # Pillow's rarely used decoders have had memory errors.
-_MAX_MEGAPIXELS = 40
+_MAX_MEGAPIXELS, _MAX_ITEM_MEGAPIXELS = 40, 320  # The client has the same limits.
 _EXIF_ORIENTATION = 0x0112
 _TURNS = {
     2: Image.Transpose.FLIP_LEFT_RIGHT,
@@ -21,18 +24,39 @@ _TURNS = {
 }
 
 
+def check_sizes(files: Sequence[ImageFile]) -> None:
+    """Raises an EngineError if a prompt's images have too many pixels. It reads only their headers."""
+    pixels = {}
+    for file in dict.fromkeys(files):
+        with _opened(file) as image:
+            pixels[file] = image.width * image.height
+    if (total := sum(pixels[file] for file in files)) > _MAX_ITEM_MEGAPIXELS * 1_000_000:
+        raise EngineError(
+            Code.UNSUPPORTED,
+            f"the item's {len(files)} images have {math.ceil(total / 1_000_000)} megapixels, "
+            f"and the limit is {_MAX_ITEM_MEGAPIXELS} in total; scale them down",
+        )
+
+
 def decode(file: ImageFile) -> Image.Image:
     """Returns the image as a viewer shows it: upright, in RGB and on white. Raises an EngineError."""
-    too_large = EngineError(Code.UNSUPPORTED, f"{file} has more than {_MAX_MEGAPIXELS} megapixels; scale it down")
-    try:
-        image = Image.open(io.BytesIO(file.data), formats=_FORMATS)  # Reads only the header.
-        if image.width * image.height > _MAX_MEGAPIXELS * 1_000_000:
-            raise too_large
+    with _opened(file) as image:
         image.load()
         turn = _TURNS.get(image.getexif().get(_EXIF_ORIENTATION, 1))
         return _to_rgb(image if turn is None else image.transpose(turn))
+
+
+@contextlib.contextmanager
+def _opened(file: ImageFile) -> Iterator[Image.Image]:
+    """Reads the header, and translates the errors of the block too."""
+    too_large = f"{file} has more than {_MAX_MEGAPIXELS} megapixels; scale it down"
+    try:
+        image = Image.open(io.BytesIO(file.data), formats=_FORMATS)
+        if image.width * image.height > _MAX_MEGAPIXELS * 1_000_000:
+            raise EngineError(Code.UNSUPPORTED, too_large)
+        yield image
     except Image.DecompressionBombError:
-        raise too_large from None
+        raise EngineError(Code.UNSUPPORTED, too_large) from None
     except UnidentifiedImageError:
         raise EngineError(Code.UNSUPPORTED, f"{file} is not a valid PNG or JPEG file; convert it") from None
     except Exception as error:  # Pillow reports a damaged file in many different ways.

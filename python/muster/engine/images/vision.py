@@ -9,13 +9,13 @@ from typing import Any
 
 import torch
 
-from muster.engine.base.errors import Code, EngineError, as_engine_error
+from muster.engine.base.errors import Code, EngineError, as_engine_error, is_out_of_memory
 from muster.engine.base.requests import ImageFile
-from muster.engine.images.processor import Processor
+from muster.engine.images.processor import Part, Processor
 from muster.engine.scoring.encoding import PromptImages
 from muster.engine.scoring.network import Network
 from muster.engine.scoring.prefix_cache import PrefixCache
-from muster.engine.scoring.products import fast_image_attention
+from muster.engine.scoring.products import fast_image_attention, linear_memory_attention
 from muster.engine.scoring.rows import EMPTY, Rows, State, size_bytes
 
 # The tests show that these encode each image on its own, and treat what follows the last one as ordinary text.
@@ -33,7 +33,6 @@ class Vision:
     def __init__(self, network: Network, processor: Processor, max_bytes: int) -> None:
         self._network = network
         self.processor = processor
-        self._is_batched = network.base.config.model_type in BATCHED_FAMILIES
         # An outer module only passes the call on.
         self._towers = [module for module in network.base.modules() if hasattr(module, "get_image_features")][-1:]
         self._positioned = [module for module in network.base.modules() if hasattr(module, "rope_deltas")]
@@ -44,7 +43,7 @@ class Vision:
 
     def has_state(self, images: PromptImages) -> bool:
         """Whether `state` works. A batch computes the prompt's last token itself, so that must be text."""
-        return self._is_batched and images.end < len(images.tokens)
+        return self.processor.is_separable and images.end < len(images.tokens)
 
     def state(self, images: PromptImages) -> State:
         """Computes the prompt up to its last image, in one pass because an image's tokens may see each other."""
@@ -60,18 +59,17 @@ class Vision:
     def showing(self, images: PromptImages, length: int) -> Iterator[dict[str, Any]]:
         """Yields the further arguments for a pass over the prompt's first `length` tokens."""
         try:
-            arguments = self.processor.tensors(images.context, images.files)
-            ids = arguments.pop("input_ids")
-            if tuple(ids[0].tolist()) != images.tokens:
-                raise EngineError(Code.UNSUPPORTED, "the processor gives different tokens for the same images")
-            arguments.pop("attention_mask", None)
-            arguments |= {name: value[:, :length] for name, value in arguments.items() if name.endswith("type_ids")}
+            if self.processor.is_separable:  # The model calls its tower only if there are pixels, but reads none.
+                arguments = self.processor.arguments_without_pixels(images, length) | {"pixel_values": torch.empty(0)}
+            else:
+                arguments = self.processor.pixels(images.parts[0])
             for tower in self._towers:
-                tower.get_image_features = self._remembering(tower.get_image_features, images.files)
-            yield self._on_device(arguments)
-        except EngineError:
-            raise
+                tower.get_image_features = self._remembering(tower.get_image_features, images)
+            with linear_memory_attention(self._network.device, length):
+                yield self._on_device(arguments)
         except Exception as error:  # Such as settings that give more tokens than the tower has features.
+            if isinstance(error, EngineError) or is_out_of_memory(error):
+                raise
             raise as_engine_error(error, Code.UNSUPPORTED).within("the model cannot read the images") from error
         finally:
             for tower in self._towers:
@@ -79,19 +77,24 @@ class Vision:
             for module in self._positioned:
                 module.rope_deltas = None  # It would shift the positions of other prompts.
 
-    def _remembering(self, encode: Callable[..., Any], files: tuple[ImageFile, ...]) -> Callable[..., Any]:
-        def encode_alone(file: ImageFile) -> Any:
-            tensors, names = self.processor.tensors_of(file), inspect.signature(encode).parameters
-            return encode(
-                **self._on_device({name: tensors[name] for name in names if name in tensors}), return_dict=True
-            )
+    def _remembering(self, encode: Callable[..., Any], images: PromptImages) -> Callable[..., Any]:
+        def encode_alone(part: Part) -> Any:
+            pixels, names = self.processor.pixels(part), inspect.signature(encode).parameters
+            inputs = self._on_device({name: pixels[name] for name in names if name in pixels})
+            output = encode(**inputs, return_dict=True)
+            return type(output)(**{name: output[name] for name in _FEATURES if name in output})
 
         @functools.wraps(encode)  # generate() reads the signature.
         def remembered(*arguments: Any, **keywords: Any) -> Any:
-            if len(files) == 1 or not self._is_batched:
-                return self._features(files, lambda: encode(*arguments, **keywords))
-            parts = [self._features((file,), functools.partial(encode_alone, file)) for file in files]
-            return type(parts[0])(**{name: _join([part[name] for part in parts]) for name in parts[0]})
+            if not self.processor.is_separable:
+                return self._features(images.files, lambda: encode(*arguments, **keywords))
+            found = {}
+            for part in images.parts:
+                if part.files not in found:
+                    found[part.files] = self._features(part.files, functools.partial(encode_alone, part))
+                self.processor.release(part)
+            outputs = [found[part.files] for part in images.parts]
+            return type(outputs[0])(**{name: _join([output[name] for output in outputs]) for name in outputs[0]})
 
         return remembered
 
@@ -101,8 +104,6 @@ class Vision:
         if known < len(key):
             with fast_image_attention():
                 features = encode()
-            if self._is_batched:
-                features = type(features)(**{name: features[name] for name in _FEATURES if name in features})
             self.features.add(key, features, size_bytes(features))
         return features
 

@@ -12,10 +12,10 @@ from muster.engine.scoring.sequences import Sequence, Tokens
 
 @dataclass(frozen=True, eq=False)
 class PromptImages:
-    """The processor makes `tokens` of `context` and `files`. The last image ends before index `end`."""
+    """`tokens` and `parts` are what images/processor.py made of a prompt. The last image ends before index `end`."""
 
     files: tuple[ImageFile, ...]
-    context: str
+    parts: tuple[Any, ...]
     tokens: Tokens
     end: int
 

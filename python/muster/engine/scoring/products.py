@@ -1,4 +1,7 @@
-"""Speeds up matrix products on x86 CPUs: float32 ones through oneDNN, and 16-bit ones that lack instructions."""
+"""Speeds up matrix products on x86 CPUs: float32 ones through oneDNN, and 16-bit ones that lack instructions.
+
+It also chooses the attention kernels for images.
+"""
 
 import contextlib
 import functools
@@ -18,6 +21,7 @@ _MIN_ROWS = 4  # With fewer, widening the weights costs more than it saves.
 _PRODUCTS = (functional.scaled_dot_product_attention, torch.matmul, torch.Tensor.matmul, torch.addmm, torch.bmm)
 _FEW_ROWS, _ALL_ROWS = range(2, 65), range(2, sys.maxsize)
 _MAX_SCORES = 1 << 20  # Of attention, computed at once, so that they stay in the CPU's cache.
+_MAX_QUADRATIC = 2048  # Tokens of a pass on a GPU. Their scores take 16 MiB per head.
 _MIN_SWAPPED_ROWS, _MIN_SWAPPED_FEATURES = 16, 512
 _MIN_WEIGHTS = 1 << 17  # For smaller matrices, calling oneDNN costs more than it saves.
 
@@ -87,6 +91,26 @@ def _attention(query: torch.Tensor, key: torch.Tensor, value: torch.Tensor) -> t
             weights = product(query[head][begin : begin + step].contiguous(), keys, None, "none", [], "").softmax(-1)
             output[head][begin : begin + step] = product(weights, values, None, "none", [], "")
     return output
+
+
+def linear_memory_attention(device: torch.device, tokens: int) -> contextlib.AbstractContextManager[object]:
+    """A context for one long pass on a GPU, in which attention does not hold the scores of all pairs of tokens."""
+    return _UngroupedAttention() if device.type == "cuda" and tokens > _MAX_QUADRATIC else contextlib.nullcontext()
+
+
+class _UngroupedAttention(TorchFunctionMode):
+    """Of PyTorch's fused kernels, only FlashAttention takes grouped heads, and it lacks float32 and older cards."""
+
+    def __torch_function__(
+        self, func: Callable[..., Any], types: Any, args: tuple[Any, ...] = (), kwargs: dict[str, Any] | None = None
+    ) -> Any:
+        kwargs = kwargs or {}
+        if func is functional.scaled_dot_product_attention and len(args) == 3 and kwargs.get("enable_gqa"):
+            query, key, value = args
+            if query.shape[-2] > _MAX_QUADRATIC:
+                key, value = (one.repeat_interleave(query.shape[-3] // one.shape[-3], -3) for one in (key, value))
+                return func(query, key, value, **kwargs | {"enable_gqa": False})
+        return func(*args, **kwargs)
 
 
 def fast_products(device: torch.device, dtype: torch.dtype) -> contextlib.AbstractContextManager[object]:
