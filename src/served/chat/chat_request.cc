@@ -79,6 +79,28 @@ Json open_ai_fields(const Endpoint& endpoint, Dialect dialect, const eval::Reque
   return fields;
 }
 
+// Writes an earlier call, or its result, as the server expects it.
+void adapt_tool_turn(const Endpoint& endpoint, Dialect dialect, Json& message) {
+  if (dialect == Dialect::kOllama) {
+    if (get_or_null(message, "role") == "tool" && message.contains("name"))
+      message["tool_name"] = Json(message["name"]);
+    return;
+  }
+  if (!message.contains("tool_calls")) return;
+  // Gemini refuses a call without its own signature, unless the call has this documented stand-in.
+  // Other services may refuse the field.
+  const bool needs_signature =
+      dialect == Dialect::kOpenAi && lower(endpoint.model).find("gemini") != std::string::npos;
+  for (Json& call : message["tool_calls"]) {
+    // Only Ollama takes the arguments as an object.
+    if (const Json& given = get_or_null(get_or_null(call, "function"), "arguments");
+        given.is_object())
+      call["function"]["arguments"] = eval::values::written_value(given);
+    if (needs_signature && !call.contains("extra_content"))
+      call["extra_content"]["google"]["thought_signature"] = "skip_thought_signature_validator";
+  }
+}
+
 // The position of `name` as a whole word.
 size_t find_field_name(std::string_view text, std::string_view name) {
   const auto is_of_name = [&](size_t at) {
@@ -149,15 +171,7 @@ Json chat_body(const Endpoint& endpoint, Dialect dialect, const eval::Request& r
       body["messages"] = std::move(chat);
     }
     Json& messages = body["messages"];
-    // Only Ollama takes the arguments of an earlier call as an object.
-    for (Json& message : messages) {
-      if (dialect == Dialect::kOllama || !message.contains("tool_calls")) continue;
-      for (Json& call : message["tool_calls"]) {
-        if (const Json& given = get_or_null(get_or_null(call, "function"), "arguments");
-            given.is_object())
-          call["function"]["arguments"] = eval::values::written_value(given);
-      }
-    }
+    for (Json& message : messages) adapt_tool_turn(endpoint, dialect, message);
     continues_message = !messages.empty() && get_or_null(messages.back(), "role") == "assistant";
   } else {
     body["prompt"] = request.context;

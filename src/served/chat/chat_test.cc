@@ -260,6 +260,23 @@ TEST(ChatRequest, NamesEachSettingAsTheServerDoes) {
   EXPECT_FALSE(other.contains("stream") || other.contains("stream_options"));
 }
 
+TEST(ChatRequest, EarlierCallsAndResultsHaveWhatEachServerReads) {
+  eval::Request request{.context = R"([{"role": "assistant", "tool_calls": [{"function": {}}]},
+                                       {"role": "tool", "name": "weather", "content": "sun"}])"};
+  const auto messages = [&](const char* model, Dialect dialect) {
+    Endpoint endpoint;
+    endpoint.backend = kLocalChatBackend;
+    endpoint.model = model;
+    return chat_body(endpoint, dialect, request, {})["messages"];
+  };
+  EXPECT_EQ(
+      messages("models/gemini-3-pro", Dialect::kOpenAi)[0]["tool_calls"][0]["extra_content"].dump(),
+      R"({"google":{"thought_signature":"skip_thought_signature_validator"}})");
+  EXPECT_EQ(messages("gpt", Dialect::kOpenAi), Json::parse(request.context));
+  EXPECT_EQ(messages("gemini-distilled", Dialect::kVllm), Json::parse(request.context));
+  EXPECT_EQ(messages("smol", Dialect::kOllama)[1]["tool_name"], "weather");
+}
+
 TEST(ChatRequest, LmStudioGetsNoPenaltyAndSglangItsOwnTopK) {
   eval::Request request;
   request.generation.do_sample = true;
