@@ -63,6 +63,28 @@ Result<std::string> message_text(const Json& message) {
   return text;
 }
 
+// Whether a member is null where JSON Schema gives that no meaning.
+bool has_padding(const Json& schema) {
+  if (schema.is_array()) return std::any_of(schema.begin(), schema.end(), has_padding);
+  if (!schema.is_object()) return false;
+  for (const auto& member : schema.items()) {
+    if (member.key() == "default" || member.key() == "const") continue;
+    if (member.value().is_null() || (member.key() != "examples" && has_padding(member.value())))
+      return true;
+  }
+  return false;
+}
+
+// A table from pandas or `datasets` gives each object the keys of all others, also when it is saved
+// as JSON. A schema without such padding keeps its nulls, such as Pydantic's "default": null.
+void erase_padding(Json& function) {
+  if (has_padding(get_or_null(function, "parameters")) ||
+      has_padding(get_or_null(function, "input_schema")))
+    values::erase_null_members(function);
+  for (auto member = function.begin(); member != function.end();)
+    member = member->is_null() ? function.erase(member) : std::next(member);
+}
+
 // Appends calls in OpenAI's format. `number` is that of their message.
 Status add_tool_calls(const Json& cell, size_t number, Json& calls) {
   Json list = typed_structure_in(cell);
@@ -275,7 +297,7 @@ Result<Json> read_tools(const Json& cell) {
     if (get_or_null(function, "type") == "function") function.erase("type");
     if (get_or_null(function, "parameters").is_string())
       function["parameters"] = typed_structure_in(function["parameters"]);
-    values::erase_null_members(function);
+    erase_padding(function);
     tools.push_back({{"type", "function"}, {"function", std::move(function)}});
   }
   return tools;

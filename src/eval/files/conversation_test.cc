@@ -27,6 +27,22 @@ std::string first_item(std::string_view bytes,
          " -> " + item.target;
 }
 
+TEST(Conversations, AToolKeepsItsOwnNullsButNoPadding) {
+  const auto read = [](const std::string& members) {
+    const Json tool =
+        Json::parse(R"({"name":"f","strict":null,"parameters":{"properties":{)" + members + "}}}");
+    const Json function = read_tools(tool).value()[0]["function"];
+    EXPECT_FALSE(function.contains("strict"));
+    const std::string kept = function["parameters"]["properties"].dump();
+    return kept.substr(1, kept.size() - 2);
+  };
+  for (const char* own : {R"("a":{"anyOf":[{"type":"null"}],"default":null})",
+                          R"("a":{"enum":["x",null],"default":{"b":null}},"c":{"const":null})"})
+    EXPECT_EQ(read(own), own);
+  EXPECT_EQ(read(R"("a":{"type":"string","default":null},"b":null)"), R"("a":{"type":"string"})");
+  EXPECT_EQ(read(R"("a":{"enum":null,"default":null})"), R"("a":{})");
+}
+
 TEST(Conversations, AreReadInTheUsualFormats) {
   for (
       const char* file :
