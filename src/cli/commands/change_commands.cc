@@ -211,13 +211,17 @@ Status remove_runs(client::PoolClient& pool, const ChangeOptions& options,
     if (!wire::check_run_name(text)) continue;
     MUSTER_TRY(auto left, experiments_named(pool, text));
     if (!has_experiment_in_group(left, text)) continue;
-    MUSTER_TRY_STATUS(remove_experiments(pool, text));
     std::set<std::string> kept;
     for (const pb::ExperimentEntry& entry : wire::resolve_name(text, std::move(left), {})) {
       for (const pb::ExperimentRun& run : entry.runs()) {
-        if (wire::is_present(run)) kept.insert(run.job() + "." + std::to_string(run.run()));
+        if (!wire::is_present(run)) continue;
+        // A run that waits for room in the store would return later.
+        const auto found = pool.items(run.job(), run.run());
+        if (!found && found.error().code == Code::kDisk) return fail(found.error());
+        kept.insert(run.job() + "." + std::to_string(run.run()));
       }
     }
+    MUSTER_TRY_STATUS(remove_experiments(pool, text));
     std::string note = "the experiment '" + text + "' is removed";
     if (!kept.empty()) note += "; these of its runs now have other names, and stay:";
     for (const std::string& run : kept) note += " " + run;

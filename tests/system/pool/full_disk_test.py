@@ -5,6 +5,7 @@ import os
 import shutil
 import subprocess
 import unittest
+from pathlib import Path
 
 from tests.support.processes import files_up_to
 from tests.support.programs import MUSTER, NEOX
@@ -38,7 +39,7 @@ class FullDisk(PoolTest):
         self.assertEqual([m["state"] for m in status["machines"] if "cannot store" in m["reason"]], ["idle"])
 
     def fill(self, state):
-        with self.assertRaises(OSError), open(os.path.join(state, "filler"), "wb", buffering=0) as filler:
+        with self.assertRaises(OSError), open(os.path.join(state, "filler"), "ab", buffering=0) as filler:
             while True:
                 filler.write(bytes(4096))
 
@@ -80,6 +81,22 @@ class FullDisk(PoolTest):
         self.server.wait_for("could not be committed: .*disk is full")
         os.remove(os.path.join(state, "filler"))
         self.assertEqual(self.muster("token", "create").returncode, 0)
+
+    def test_a_local_run_waits_for_room_and_another_can_be_removed(self):
+        state = self.small_disk("16m")
+        self.env["XDG_STATE_HOME"] = state
+        for name in ("first", "second"):
+            rows = [{"question": "?", "A": "yes", "B": "no", "answer": "A", "note": os.urandom(9000).hex()}
+                    for _ in range(100 if name == "first" else 99)]
+            if name == "second":
+                Path(state, "filler").write_bytes(bytes(shutil.disk_usage(state).free - 100_000))
+            self.succeed("run", "--local", NEOX, "--tasks", self.write(f"{name}.jsonl", rows), "--name", name)
+        self.fill(state)
+        for command in ("results", "rm"):
+            self.assertRegex(self.succeed(command, "--local", "second", code=74).stderr, "no room yet.*muster rm")
+        self.succeed("rm", "--local", "first")
+        os.remove(os.path.join(state, "filler"))
+        self.succeed("results", "--local", "second")
 
     def test_an_operator_restarts_the_server_and_removes_a_run_on_a_full_disk(self):
         state = self.small_disk("32m")

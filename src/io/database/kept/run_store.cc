@@ -87,7 +87,8 @@ roles::FoundJobs merge_found_jobs(const roles::FindJobs& find, roles::FoundJobs 
 RunStore::RunStore(Options options)
     : options_(std::move(options)),
       store_(Connection::to(DatabaseAddress::of_file(options_.file))),
-      tables_(*store_) {}
+      tables_(*store_),
+      reserve_(options_.file.string() + ".reserve", options_.file) {}
 
 Result<std::unique_ptr<RunStore>> RunStore::open(Options options) {
   const Path folder = options.file.parent_path();
@@ -112,9 +113,10 @@ Result<std::unique_ptr<RunStore>> RunStore::open(Options options) {
   }));
   // After a failure, their answers are only computed again.
   std::ignore = try_on_database(store, 1, [&] {
-    adopt_interrupted_runs(runs->options_.file, runs->options_.own_file, store);
+    runs->waiting_ = adopt_interrupted_runs(runs->options_.file, runs->options_.own_file, store);
     return Status();
   });
+  runs->reserve_.adjust();
   lock.reset();
   runs->refresh_if_due();
   return runs;
@@ -198,6 +200,7 @@ Status RunStore::move_run(Connection& own, const pb::JobRow& row) {
     store_->session() << "PRAGMA wal_checkpoint(PASSIVE)";
     return Status();
   });
+  reserve_.adjust();
   return {};
 }
 
@@ -208,6 +211,7 @@ Result<uint32_t> RunStore::add_run(const pb::JobRow& row, const wire::PackedJob&
                return insert_run(row, pages, chunks, *store_);
              }));
   options_.on_kept();
+  reserve_.adjust();
   return number;
 }
 
@@ -228,14 +232,17 @@ Status RunStore::take_changes(roles::Commit& commit) {
   if (reasons.empty() && revisions.empty()) return {};
   return tolerate(try_on_database(*store_, kMaxStoreWriteAttempts, [&]() -> Status {
     MUSTER_TRY(const Descriptor lock, lock_store(options_.file));
+    const bool removes =
+        std::ranges::any_of(revisions, [](const auto& one) { return !one.removed.empty(); });
+    std::optional<DiskReserve::Release> room;
+    if (removes) room.emplace(reserve_);
     Transaction transaction(*store_);
     MUSTER_TRY_STATUS(migrate(*store_, kSchema));  // It only checks the version.
     for (const pb::Reason& reason : reasons) write_row(store_->session(), reason);
     for (const roles::ReviseJob& revision : revisions) revise_job(*store_, revision);
     MUSTER_TRY_STATUS(store_->still_there());
     transaction.commit();
-    if (std::ranges::any_of(revisions, [](const auto& one) { return !one.removed.empty(); }))
-      reclaim_space(*store_);
+    if (removes) reclaim_space(*store_);
     return {};
   }));
 }
@@ -263,6 +270,13 @@ Result<roles::FoundJobs> RunStore::complete(const roles::FindJobs& find, roles::
     if (own.rows.empty() && known_jobs_.contains(find.named)) return kept;
     MUSTER_TRY_STATUS(tolerate(fail(kept.error())));
     return own;
+  }
+  if (const auto waiting = waiting_.find(find.named);
+      options_.shows_unfinished && waiting != waiting_.end() && kept->rows.empty()) {
+    return fail(Code::kDisk,
+                "it has had no room yet for job " + find.named + ", which waits in " +
+                    waiting->second.parent_path().parent_path().string() +
+                    "; free some disk space, for example with 'muster rm' of another run");
   }
   if (kept->rows.size() == 1) known_jobs_.insert(kept->rows.front().job());
   return merge_found_jobs(find, std::move(own), *std::move(kept));

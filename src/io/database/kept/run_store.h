@@ -14,7 +14,9 @@
 #include "base/file.h"
 #include "base/result.h"
 #include "io/database/connection/connection.h"
+#include "io/database/disk_reserve.h"
 #include "io/database/ended_run_store.h"
+#include "io/database/kept/unfinished_runs.h"
 #include "io/database/tables.h"
 #include "wire/pages/page_parts.h"
 
@@ -68,8 +70,10 @@ class RunStore final : public EndedRunStore {
   const Options options_;
   std::unique_ptr<Connection> store_;
   ServerTables tables_;
+  DiskReserve reserve_;  // For removals. It changes only under lock_store().
   std::optional<Descriptor> registration_;
   std::chrono::steady_clock::time_point next_refresh_;
+  WaitingRuns waiting_;               // As of the start.
   std::set<std::string> known_jobs_;  // Clients have been told that these are stored.
   mutable std::mutex mutex_;          // Guards moved_.
   std::map<std::string, std::map<uint32_t, uint32_t>> moved_;  // By job and the server's number.

@@ -123,25 +123,30 @@ bool was_removed_from_store(soci::session& sql, const pb::JobRow& run) {
 
 // The command could not store these, for example for lack of space.
 void copy_ended_runs(const Path& database, Connection& source, Connection& store,
-                     std::vector<pb::JobRow>& snapshots) {
+                     std::vector<pb::JobRow>& snapshots, WaitingRuns& waiting) {
+  std::vector<pb::JobRow> runs;
   for (const auto state : {pb::JOB_STATE_CANCELLED, pb::JOB_STATE_FAILED, pb::JOB_STATE_DONE}) {
-    for (const pb::JobRow& run : read_runs_in_state(source.session(), state)) {
+    for (pb::JobRow& run : read_runs_in_state(source.session(), state)) {
       std::erase_if(snapshots, [&](const pb::JobRow& old) { return is_same_run(old, run); });
-      if (!was_removed_from_store(store.session(), run))
-        std::ignore = copy_run(database, run, store);
+      if (was_removed_from_store(store.session(), run)) continue;
+      waiting[run.job()] = database;
+      runs.push_back(std::move(run));
     }
+  }
+  for (const pb::JobRow& run : runs) {
+    if (copy_run(database, run, store)) waiting.erase(run.job());
   }
 }
 
 // Takes the command's runs out of `snapshots`. Returns false if they may not all be known.
 bool copy_snapshots(const RegisteredCommand& command, Connection& store,
-                    std::vector<pb::JobRow>& snapshots) {
+                    std::vector<pb::JobRow>& snapshots, WaitingRuns& waiting) {
   try {
     const auto source = Connection::to(DatabaseAddress::of_file(command.database));
     if (!source->open()) return false;
     const long long schema = stored_schema(*source);
     if (schema < kSchemaOfRunTables || schema > kSchema) return false;
-    if (!command.is_running) copy_ended_runs(command.database, *source, store, snapshots);
+    if (!command.is_running) copy_ended_runs(command.database, *source, store, snapshots, waiting);
     for (pb::JobRow& run : read_runs_in_state(source->session(), pb::JOB_STATE_RUNNING)) {
       add_stored_progress(source->session(), run);
       describe_snapshot(&command, run);
@@ -196,13 +201,16 @@ void remove_needless_snapshots(Connection& store) {
 
 }  // namespace
 
-void adopt_interrupted_runs(const Path& store_file, const Path& own_database, Connection& store) {
+WaitingRuns adopt_interrupted_runs(const Path& store_file, const Path& own_database,
+                                   Connection& store) {
   std::vector<pb::JobRow> snapshots = read_snapshots(store);
+  WaitingRuns waiting;
   for (const RegisteredCommand& command : read_registry(store_file)) {
     if (!command.is_running && command.database != own_database)
-      copy_snapshots(command, store, snapshots);
+      copy_snapshots(command, store, snapshots, waiting);
   }
   remove_needless_snapshots(store);
+  return waiting;
 }
 
 Result<Descriptor> register_command(const Path& store, const Path& database,
@@ -221,8 +229,9 @@ Result<Descriptor> register_command(const Path& store, const Path& database,
 void refresh_snapshots(const Path& store_file, Connection& store) {
   std::vector<pb::JobRow> orphans = read_snapshots(store);
   bool is_uncertain = false;
+  WaitingRuns waiting;
   for (const RegisteredCommand& command : read_registry(store_file))
-    is_uncertain |= !copy_snapshots(command, store, orphans) && command.is_running;
+    is_uncertain |= !copy_snapshots(command, store, orphans, waiting) && command.is_running;
   if (is_uncertain) orphans.clear();
   for (pb::JobRow& run : orphans) {
     const std::string before = run.reason();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <string>
 
 #include "base/file.h"
@@ -21,7 +22,10 @@ Result<Descriptor> register_command(const Path& store, const Path& database,
 void refresh_snapshots(const Path& store_file, Connection& store);
 
 // The same for the interrupted commands other than that of `own_database`, so that a new command
-// can reuse their answers.
-void adopt_interrupted_runs(const Path& store_file, const Path& own_database, Connection& store);
+// can reuse their answers. Returns the jobs whose ended runs the store has not taken, each with the
+// database that has it.
+using WaitingRuns = std::map<std::string, Path>;
+WaitingRuns adopt_interrupted_runs(const Path& store_file, const Path& own_database,
+                                   Connection& store);
 
 }  // namespace muster::io
