@@ -29,7 +29,8 @@ RUN apt-get update -qq \
  && apt-get install -y -qq --no-install-recommends ca-certificates g++ cmake ninja-build pkg-config python3-pip python3-venv \
       libgrpc++-dev libprotobuf-dev protobuf-compiler protobuf-compiler-grpc libsoci-dev libboost-dev libsqlite3-dev \
       libpq-dev libonig-dev libutf8proc-dev nlohmann-json3-dev libcli11-dev libspdlog-dev libmimalloc-dev libexpected-dev \
-      libhwy-dev libcurl4-openssl-dev prometheus-cpp-dev libsodium-dev libssl-dev zlib1g-dev libtomlplusplus-dev > /dev/null \
+      libhwy-dev libcurl4-openssl-dev prometheus-cpp-dev libsodium-dev libssl-dev zlib1g-dev libtomlplusplus-dev \
+      libexif-dev libjpeg-dev libpng-dev libwebp-dev > /dev/null \
  && rm -rf /var/lib/apt/lists/*
 # Where what goes out is read along, the certificates of whoever does that: *.crt in docker/ca, for the build alone.
 COPY docker/ca /usr/local/share/ca-certificates/muster
@@ -66,7 +67,7 @@ FROM ${BASE} AS runtime
 RUN apt-get update -qq \
  && apt-get install -y -qq --no-install-recommends ca-certificates libgrpc++1.51 libsoci-core4.0 libsoci-sqlite3-4.0 \
       libsoci-postgresql4.0 libpq5 libsodium23 libspdlog1.10 libcurl4 libssl3 libutf8proc2 libmimalloc2.0 \
-      libprometheus-cpp-core1.0 libonig5 tzdata > /dev/null \
+      libprometheus-cpp-core1.0 libonig5 libexif12 libjpeg62-turbo libpng16-16 libwebpdemux2 tzdata > /dev/null \
  && rm -rf /var/lib/apt/lists/* /var/cache/* /var/log/* /usr/share/doc/* /usr/share/man/* \
  && useradd --system --uid 10001 --user-group --home-dir /var/lib/muster --create-home muster \
  && install -d -o muster -g muster -m 700 /var/lib/muster/.cache /var/lib/muster/.cache/huggingface /var/lib/muster/.local \

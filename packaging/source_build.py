@@ -42,6 +42,10 @@ HEADERS = {
     "libssl-dev": "openssl/ssl.h",
     "zlib1g-dev": "zlib.h",
     "libtomlplusplus-dev": "toml++/toml.h",
+    "libexif-dev": "libexif/exif-data.h",
+    "libjpeg-dev": "jpeglib.h",
+    "libpng-dev": "png.h",
+    "libwebp-dev": "webp/demux.h",
 }
 # The compiler needs about this much for the largest translation unit.
 BYTES_PER_JOB = 2 << 30

@@ -1,4 +1,4 @@
-muster_library(client FOLDERS imports DEPS muster_host muster_eval muster_eval_files muster_eval_statistics muster_wire muster_services muster_dial muster_identity_channels LIBS sodium)
+muster_library(client FOLDERS images imports DEPS muster_host muster_eval muster_eval_files muster_eval_pictures muster_eval_statistics muster_wire muster_services muster_dial muster_identity_channels LIBS fmt sodium)
 
 # The script is part of the program, so that any Python with openpyxl can run it.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS read_workbook.py)

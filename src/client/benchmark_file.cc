@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <map>
 #include <optional>
 #include <string_view>
 
 #include "base/file.h"
 #include "base/lower_case.h"
-#include "client/image_files.h"
+#include "client/images/file_images.h"
+#include "client/images/image_files.h"
 #include "client/workbook_sheets.h"
 #include "eval/files/benchmark.h"
 #include "eval/files/images/image_columns.h"
@@ -146,15 +148,28 @@ Result<files::Table> read_any_table(const Path& path, const files::Settings& set
   return naming_file(path, table_of_file(path, bytes, settings, extras));
 }
 
-Result<files::FileDocuments> read_document_file(const Path& path, const files::Settings& settings,
-                                                std::optional<files::GoldFormat> preferred) {
+struct TableWithImages {
+  files::Table table;
+  eval::ImageMap images;
+  std::map<Digest, std::string> places;
+};
+
+Result<TableWithImages> read_table_with_images(const Path& path, const files::Settings& settings) {
   host::ParquetExtras extras;
   MUSTER_TRY(files::Table table, read_any_table(path, settings, &extras));
   files::ImageSources sources{.open = image_opener(path), .binary_values = extras.binary_values};
   MUSTER_TRY_STATUS(naming_file(path, files::take_images(table, settings, sources)));
   MUSTER_TRY_STATUS(naming_file(path, files::name_classes(extras.hub_metadata, settings, table)));
-  MUSTER_TRY(auto file, naming_file(path, files::read_documents(table, settings, preferred)));
-  file.images = std::move(sources.images);
+  for (auto& [digest, place] : sources.places) place.insert(0, path.string() + ": ");
+  return TableWithImages{std::move(table), std::move(sources.images), std::move(sources.places)};
+}
+
+Result<files::FileDocuments> read_document_file(const Path& path, const files::Settings& settings,
+                                                std::optional<files::GoldFormat> preferred) {
+  MUSTER_TRY(TableWithImages read, read_table_with_images(path, settings));
+  MUSTER_TRY(auto file, naming_file(path, files::read_documents(read.table, settings, preferred)));
+  file.images = std::move(read.images);
+  file.image_places = std::move(read.places);
   return file;
 }
 
@@ -240,7 +255,12 @@ Status add_benchmark(const BenchmarkFile& file, eval::TaskOptions options, Bench
              naming_file(path, files::build_benchmark(file.name, file.documents,
                                                       file.examples ? &*file.examples : nullptr,
                                                       file.settings, options)));
-  all.notes.insert(all.notes.end(), file.notes.begin(), file.notes.end());
+  const ImagesOfFile source{path, file.documents, file.examples ? *file.examples : file.documents,
+                            file.settings.use.images};
+  MUSTER_TRY(const std::string images, prepare_file_images(source, options.subset, task));
+  const std::string summary = path.string() + ": " + file.documents.summary;
+  for (const std::string& note : file.notes)
+    all.notes.push_back(note == summary && !images.empty() ? summary + "; " + images : note);
   add_file_notes(path, unused_option_notes(task, file.settings, options), all.notes);
   for (const eval::ItemFlaw& flaw : eval::find_item_flaws(task)) {
     add_file_notes(path, {file.documents.places[flaw.first_item] + ": warning: " + flaw.text},
@@ -258,8 +278,14 @@ bool names_benchmark_file(const std::string& word) {
          std::ranges::count(kOtherExtensions, extension_of(word)) > 0;
 }
 
-Result<files::Table> read_file_table(const std::string& typed, const files::Settings& settings) {
+Result<files::Table> read_file_table(const std::string& typed, const files::Settings& settings,
+                                     eval::ImageMap* images) {
   const Path path = expanded(typed);
+  if (images != nullptr) {
+    MUSTER_TRY(TableWithImages read, read_table_with_images(path, settings));
+    *images = std::move(read.images);
+    return std::move(read.table);
+  }
   host::ParquetExtras extras;
   extras.keeps_binary = false;
   MUSTER_TRY(files::Table table, read_any_table(path, settings, &extras));

@@ -20,9 +20,10 @@ namespace muster::client {
 bool names_benchmark_file(const std::string& word);
 
 // The rows of a file in any format that a benchmark may have, before its columns have a meaning.
-// Errors name the file.
+// With `images`, it applies take_images(), and stores them there. Errors name the file.
 Result<eval::files::Table> read_file_table(const std::string& typed,
-                                           const eval::files::Settings& settings);
+                                           const eval::files::Settings& settings,
+                                           eval::ImageMap* images = nullptr);
 
 // A file with its task file and its few-shot file (docs/reference/benchmark-files.md).
 struct BenchmarkFile {
@@ -51,7 +52,8 @@ struct Benchmarks {
   std::set<std::string> prompts;      // The files' prompt templates, with "" for the default.
 };
 
-// The files' tasks. They can be built several times, with and without a chat template.
+// The files' tasks, with prepared images. They can be built several times, with and without a chat
+// template.
 Result<Benchmarks> build_benchmarks(std::span<const BenchmarkFile> files,
                                     const eval::TaskOptions& options);
 

@@ -10,6 +10,7 @@
 #include "client/job_pages.h"
 #include "wire/job_state.h"
 #include "wire/model/model_needs.h"
+#include "wire/pages/page_transfer.h"
 #include "wire/pages/pages.h"
 #include "wire/results/item_marks.h"
 
@@ -137,10 +138,7 @@ Status ItemStream::answer_all() {
 Status ItemStream::open_job() {
   MUSTER_TRY(const wire::PackedJob empty, wire::pack_open_job(wire::kStreamTask, next_job_id_));
   request_.set_manifest(empty.manifest);
-  pb::PutPage put;
-  put.set_digest(empty.manifest);
-  put.set_packed(std::string(empty.pages.back().packed));
-  MUSTER_TRY_STATUS(pool_.put_page(put));
+  MUSTER_TRY_STATUS(wire::put_pages(empty.pages, std::bind_front(&PoolClient::put_page, &pool_)));
   MUSTER_TRY(const pb::SubmitReply reply, pool_.submit(request_, name_));
   MUSTER_TRY(const pb::ItemsReply stored, pool_.items(reply.job(), reply.run()));
   next_job_id_ = random_open_id();

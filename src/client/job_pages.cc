@@ -8,9 +8,10 @@
 #include "eval/tasks/kl_divergence.h"
 #include "eval/thinking.h"
 #include "eval/values/tool_calls.h"
-#include "wire/pages/page_upload.h"
+#include "wire/pages/page_transfer.h"
 #include "wire/pages/pages.h"
 #include "wire/pages/run_items.h"
+#include "wire/pages/stored_images.h"
 #include "wire/route.h"
 #include "wire/runs/file_facts.h"
 #include "wire/token_limit.h"
@@ -80,14 +81,15 @@ Result<wire::PackedJob> attach_tasks(const std::vector<eval::TaskData>& tasks,
   return job;
 }
 
+wire::PageGetter page_getter(PoolClient& pool) {
+  return [&pool](const pb::GetPage& asked) {
+    return through_outage(pool, [&] { return pool.get_page(asked); });
+  };
+}
+
 wire::PageReader page_reader(PoolClient& pool, const pb::JobRow& row) {
-  return [&pool, &row](const std::string& digest) -> Result<std::string> {
-    pb::GetPage asked;
-    asked.set_job(row.job());
-    asked.set_run(row.run());
-    asked.set_digest(digest);
-    MUSTER_TRY(pb::GetPageReply reply, through_outage(pool, [&] { return pool.get_page(asked); }));
-    return std::move(*reply.mutable_packed());
+  return [pages = wire::ReadAhead(row, page_getter(pool))](const std::string& digest) mutable {
+    return pages.read(digest);
   };
 }
 
@@ -134,6 +136,11 @@ Result<eval::TaskData> read_run_task(PoolClient& pool, const pb::JobRow& row,
                                      const pb::TaskResult& task) {
   return wire::read_run_items(row, task.task(), static_cast<size_t>(task.items()),
                               task.task_digest(), page_reader(pool, row));
+}
+
+Result<eval::ImageMap> read_run_images(PoolClient& pool, const pb::JobRow& row) {
+  if (!wire::route_of(row).is_upload()) return eval::ImageMap();
+  return wire::download_run_images(row, page_getter(pool)).map(&wire::ImageDownloads::by_name);
 }
 
 Json read_task_configs(PoolClient& pool, const pb::JobRow& row) {

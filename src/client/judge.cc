@@ -119,6 +119,18 @@ pb::JobRequest Judge::template_request() const {
   return request;
 }
 
+Result<pb::JobRequest> Judge::request_with_images() const {
+  pb::JobRequest request = request_;
+  Status added = add_processor(lm_eval_, host::kJudgeWithoutImages, request);
+  if (added && !uses_chat_template()) {
+    added = fail(Code::kUnsupported,
+                 std::string("it has no chat template to place images; name another model") +
+                     host::kJudgeWithoutImages);
+  }
+  if (!added) return fail(added.error().in("the judge"));
+  return request;
+}
+
 Result<Judge::Markers> Judge::find_markers() const {
   Markers markers{.think_end = options_.think_end_token};
   if (!uses_chat_template()) return markers;
@@ -147,7 +159,7 @@ void Judge::expect_thinking(const std::string& end, eval::Generation& generation
     generation.max_tokens = host::kJudgeThinkingTokens;
 }
 
-Result<eval::TaskData> Judge::make_task(std::vector<Json> chats) const {
+Result<eval::TaskData> Judge::make_task(std::vector<host::JudgeChat> chats) const {
   MUSTER_TRY(eval::Generation generation, eval::to_generation(options_.gen_kwargs));
   if (eval::token_limit_keys(options_.gen_kwargs).empty())
     generation.max_tokens = host::kJudgeReplyTokens;
@@ -157,12 +169,14 @@ Result<eval::TaskData> Judge::make_task(std::vector<Json> chats) const {
   tasks[0].scoring.output = eval::Output::kGenerate;
   // Without a limit here, a chat gets that of a benchmark's answers.
   tasks[0].config["generation_kwargs"]["max_gen_toks"] = generation.max_tokens;
-  for (Json& chat : chats) {
+  if (host::has_images(chats)) tasks[0].config[eval::kImagesKey] = true;
+  for (host::JudgeChat& chat : chats) {
     eval::Item item{.doc_id = static_cast<int64_t>(tasks[0].items.size())};
-    item.requests.push_back({.context = plain_judge_prompt(chat),
+    item.requests.push_back({.context = plain_judge_prompt(chat.messages),
                              .kind = eval::Kind::kGenerate,
-                             .generation = generation});
-    if (uses_chat_template()) item.messages = std::move(chat);
+                             .generation = generation,
+                             .images = std::move(chat.images)});
+    if (uses_chat_template()) item.messages = std::move(chat.messages);
     tasks[0].items.push_back(std::move(item));
   }
   MUSTER_TRY(tasks, complete_files(lm_eval_, template_request(), std::move(tasks)));
@@ -171,11 +185,13 @@ Result<eval::TaskData> Judge::make_task(std::vector<Json> chats) const {
 }
 
 host::JudgeReplies Judge::identify(const pb::ModelPin& model) const {
+  // Only the batches with images have the processor's files, which the commit covers.
+  pb::ModelOptions options = model.options();
+  options.set_processor(request_.options().processor());
   Hasher identity;
   for (const std::string& field :
-       {model.commit(), model.dtype(), options_without_places(model.options()),
-        (*markers_)->think_end, nlohmann::json(options_.template_args).dump(),
-        options_.gen_kwargs.dump()})
+       {model.commit(), model.dtype(), options_without_places(options), (*markers_)->think_end,
+        nlohmann::json(options_.template_args).dump(), options_.gen_kwargs.dump()})
     identity.add_field(field);
   // A directory's template can change while its weights stay.
   if (request_.directory_pin().has_chat_template())
@@ -189,8 +205,10 @@ host::JudgeReplies Judge::identify(const pb::ModelPin& model) const {
 }
 
 Result<host::JudgeReplies> Judge::ask(PoolClient& pool, const RunJob& run_job,
-                                      std::vector<Json> chats) const {
+                                      std::vector<host::JudgeChat> chats) const {
   constexpr const char* kNoTemplate = "cannot apply the judge's chat template";
+  MUSTER_TRY(const pb::JobRequest request,
+             host::has_images(chats) ? request_with_images() : request_);
   if (!*markers_) {
     auto found = find_markers();
     if (!found) return fail(found.error().in(kNoTemplate));
@@ -201,14 +219,15 @@ Result<host::JudgeReplies> Judge::ask(PoolClient& pool, const RunJob& run_job,
   // No upload takes such a text, and its stand-in keeps the job from being empty.
   std::vector<size_t> oversized;
   for (size_t i = 0; i < chats.size(); ++i) {
-    Json& content = chats[i].back()["content"];
+    Json& content = chats[i].messages.back()["content"];
     if (content.get_ref<const std::string&>().size() <= kMaxJudgePromptBytes) continue;
     content = "?";
+    chats[i].images.clear();
     oversized.push_back(i);
   }
   const auto task = make_task(std::move(chats));
   if (!task) return fail(task.error().in(kNoTemplate));
-  MUSTER_TRY(const pb::JobRow row, run_job(request_, *task));
+  MUSTER_TRY(const pb::JobRow row, run_job(request, *task));
   MUSTER_TRY(auto read, read_judge_replies(pool, row, task->items, prompt));
   eval::TaskData again{.task = kJudgeTask};
   std::vector<size_t> repeated;
@@ -221,7 +240,7 @@ Result<host::JudgeReplies> Judge::ask(PoolClient& pool, const RunJob& run_job,
     repeated.push_back(i);
   }
   if (!repeated.empty()) {
-    MUSTER_TRY(const pb::JobRow second, run_job(request_, again));
+    MUSTER_TRY(const pb::JobRow second, run_job(request, again));
     MUSTER_TRY(auto whole, read_judge_replies(pool, second, again.items, prompt));
     for (size_t i = 0; i < repeated.size(); ++i) read[repeated[i]] = std::move(whole[i]);
   }

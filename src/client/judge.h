@@ -38,10 +38,13 @@ class Judge {
   static Result<Judge> prepare(const std::string& model, JudgeOptions options,
                                const RunOptions& run, LocalLmEval lm_eval);
 
+  // The request of a job with images. kUnsupported if the model reads none.
+  [[nodiscard]] Result<pb::JobRequest> request_with_images() const;
+
   // As host::AskJudge. Replies whose unexpected thinking reached the default limit are asked again
   // in a second job. kFailed: a job was cancelled or gave no answer at all.
   Result<host::JudgeReplies> ask(PoolClient& pool, const RunJob& run_job,
-                                 std::vector<Json> chats) const;
+                                 std::vector<host::JudgeChat> chats) const;
 
  private:
   // What the model's template and tokenizer show, whatever the texts are.
@@ -54,7 +57,7 @@ class Judge {
   [[nodiscard]] bool uses_chat_template() const;
   [[nodiscard]] pb::JobRequest template_request() const;
   [[nodiscard]] Result<Markers> find_markers() const;
-  [[nodiscard]] Result<eval::TaskData> make_task(std::vector<Json> chats) const;
+  [[nodiscard]] Result<eval::TaskData> make_task(std::vector<host::JudgeChat> chats) const;
   void expect_thinking(const std::string& end, eval::Generation& generation) const;
   [[nodiscard]] host::JudgeReplies identify(const pb::ModelPin& model) const;
 

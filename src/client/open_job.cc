@@ -8,6 +8,7 @@
 #include "wire/job_limits.h"
 #include "wire/job_state.h"
 #include "wire/pages/page_item.h"
+#include "wire/pages/page_transfer.h"
 #include "wire/results/item_marks.h"
 
 namespace muster::client {
@@ -44,12 +45,12 @@ Result<OpenJob::Room> OpenJob::stage(const wire::StreamedItem& line) {
   const size_t parts = parts_for(bytes);
   if (has_staged() && (parts > 1 || std::cmp_equal(page_.items_size(), wire::kMostPageItems)))
     return Room::kPageFull;
-  eval::ImageMap images = staged_images_;
-  for (const auto& image : line.images) {
-    if (!sent_images_.contains(image.first)) images.insert(image);
+  std::set<eval::Image> images = staged_images_;
+  for (const eval::Image& image : line.images) {
+    if (!sent_images_.contains(image)) images.insert(image);
   }
   size_t image_parts = 0;
-  for (const auto& [digest, image] : images) image_parts += parts_for(image.size);
+  for (const eval::Image& image : images) image_parts += parts_for(image.size);
   if (!items_.has_room_for(item) || sent_parts_ + parts + image_parts > wire::kMaxAppendedPages) {
     if (items_.size() == 0) return fail(Code::kDataLoss, "the item is too large for an open job");
     return has_staged() ? Room::kPageFull : Room::kJobFull;
@@ -72,19 +73,17 @@ Status OpenJob::send() {
   pb::Append append = empty_append();
   append.set_first(static_cast<uint32_t>(items_.size()) - ref.items());
   *append.mutable_page() = wire::to_appended_page(ref);
-  for (const auto& [digest, image] : staged_images_) {
+  for (const eval::Image& image : staged_images_) {
     MUSTER_TRY(*append.mutable_page()->add_images(), writer.add(image));
   }
   MUSTER_TRY(const wire::PackedJob packed, writer.finish());
-  for (const wire::PackedPage& part : packed.pages) {
-    pb::PutPage put;
-    put.set_digest(part.digest);
-    MUSTER_TRY(*put.mutable_packed(), part.read());
-    MUSTER_TRY_STATUS(pool_.put_page(put));
-  }
+  MUSTER_TRY_STATUS(wire::put_pages(packed.pages, std::bind_front(&PoolClient::put_page, &pool_)));
   MUSTER_TRY_STATUS(pool_.append(append));
   sent_parts_ += packed.pages.size();
-  for (const auto& image : std::exchange(staged_images_, {})) sent_images_.insert(image.first);
+  for (eval::Image image : std::exchange(staged_images_, {})) {
+    image.reader = nullptr;  // It holds the file in memory.
+    sent_images_.insert(std::move(image));
+  }
   page_.Clear();
   page_bytes_ = 0;
   return {};

@@ -81,8 +81,8 @@ class OpenJob {
   std::map<size_t, uint32_t> numbers_;  // By the line's index: its number in this job.
   pb::Page page_;                       // The staged items, which are the last of `items_`.
   size_t page_bytes_ = 0, sent_parts_ = 0;
-  eval::ImageMap staged_images_;  // Those of `page_` that are not among the next.
-  std::set<Digest> sent_images_;
+  std::set<eval::Image> staged_images_;  // Those of `page_` that are not among the next.
+  std::set<eval::Image> sent_images_;
 
   mutable std::mutex mutex_;                           // Guards the next two members.
   std::map<uint32_t, wire::StreamedItem> unanswered_;  // By number, without their items.

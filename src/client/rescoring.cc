@@ -233,6 +233,7 @@ Result<GradedTask> grade_stored_task(wire::ItemCursor answers, const eval::TaskD
     set.unrecorded_limit =
         task.items.read(0, eval::Detail::kScoring).requests.front().generation.max_tokens;
   if (grading.judge) set.sources = host::sources_of(answered_task);
+  set.images = grading.images;
   std::vector<std::string> notes;
   if (part.has_failures()) {
     const auto all = std::exchange(*scores.mutable_items(), {});
@@ -263,6 +264,9 @@ Result<ScoredRun> grade_run(PoolClient& pool, const pb::JobRow& row, const RunGr
   host::Grading grading = asked.grading;
   if (grading.lacks_scorer()) grading.scorer = eval::answers::to_scorer(row.request().scorer());
   MUSTER_TRY(const EndedRun run, EndedRun::open(pool, row));
+  if (asked.shows_images) {
+    MUSTER_TRY(grading.images, read_run_images(pool, row));
+  }
   const std::set<std::string> selected = names_within(asked.only, wire::scores_of(row));
   NewGrading collected(row, asked);
   for (const pb::TaskResult& stored : run.tasks()) {

@@ -49,6 +49,7 @@ Result<GradedTask> grade_stored_task(wire::ItemCursor answers, const eval::TaskD
 struct RunGrading {
   host::Grading grading;  // Automatic: the overlaid grading, or else the job's scorer.
   std::string rubric;
+  bool shows_images = false;                         // The judge gets those of the run.
   bool leads = false;                                // As in pb::Grading.
   std::string only;                                  // A task or a group. Empty: all.
   std::function<Status(const GradedTask&)> on_task;  // May be empty.

@@ -13,6 +13,7 @@
 #include "eval/files/documents.h"
 #include "eval/files/responses.h"
 #include "eval/files/table.h"
+#include "eval/images/markers.h"
 #include "eval/questions/question_key.h"
 #include "eval/thinking.h"
 #include "eval/values/tool_calls.h"
@@ -247,7 +248,10 @@ class SampleReader {
       set.problems.back().is_array = true;
     }
     file_.columns.push_back(columns_[row]);
-    if (has_judge_) set.sources.push_back(host::source_of(item, columns_[row]));
+    if (has_judge_) {
+      set.sources.push_back(host::source_of(item, columns_[row]));
+      set.sources.back().has_named_media |= !logged_argument(arguments, 2).empty();
+    }
     if (const std::string prompt = prompt_in(arguments); !prompt.empty())
       set.questions.push_back(eval::extended_key(
           eval::extended_key(0, prompt + host::media_line(logged_argument(arguments, 2))),
@@ -292,9 +296,15 @@ void keep_only_questions(ResponseFile& file) {
   bool had_more = false;
   for (size_t i = 0; i < file.set.sources.size(); ++i) {
     const Json messages = std::exchange(file.set.sources[i].messages, Json());
-    had_more |= messages.size() > 1 ||
-                (!messages.empty() && get_string(messages.back(), "content").value_or("") !=
-                                          file.set.problems[i].question);
+    eval::answers::Problem& problem = file.set.problems[i];
+    const std::string last =
+        messages.empty() ? "" : get_string(messages.back(), "content").value_or("");
+    if (problem.images.empty() && !eval::find_image_marker(problem.question)) {
+      for (const eval::ImageMarker& marker : eval::find_image_markers(last))
+        problem.images += eval::image_marker(marker.digest);
+    }
+    had_more |=
+        messages.size() > 1 || (!messages.empty() && last != problem.images + problem.question);
   }
   if (!had_more) return;
   file.notes.emplace_back(
@@ -309,9 +319,10 @@ Result<ResponseFile> read_response_file(const std::string& path, const ResponseF
   settings.keep_spaces = settings.has_responses = true;
   settings.response_column = format.response_column;
   settings.use = format.use;
-  MUSTER_TRY(const Table table, read_file_table(path, settings));
-  ResponseFile file{.set = {.name = std::filesystem::path(path).filename().string()},
-                    .notes = table.notes};
+  ResponseFile file{.set = {.name = std::filesystem::path(path).filename().string()}};
+  MUSTER_TRY(const Table table,
+             read_file_table(path, settings, format.takes_images ? &file.set.images : nullptr));
+  file.notes = table.notes;
   if (const Status read = read_responses(table, settings, file); !read)
     return fail(read.error().in(path));
   if (!file.inputs.empty()) {  // A samples file has one model.

@@ -38,6 +38,7 @@ struct ResponseFormat {
   eval::files::ColumnUse use{};
   // The judge runs on lent machines, and the user has not agreed to send them more of the prompts.
   bool shows_only_questions = false;
+  bool takes_images = false;  // For a judge, as `use.images` allows.
   // The columns that are scored separately. A table that mixes models otherwise is refused.
   std::vector<std::string> group_by{};
 };

@@ -1,5 +1,6 @@
 add_subdirectory(answers)
 add_subdirectory(files)
+add_subdirectory(pictures)
 add_subdirectory(questions)
 add_subdirectory(statistics)
 add_subdirectory(values)

@@ -9,15 +9,16 @@
 
 namespace muster::served {
 
-ChatList judge_chats(std::vector<Json> chats, const eval::Generation& generation) {
+ChatList judge_chats(std::vector<host::JudgeChat> chats, const eval::Generation& generation) {
   host::escape_chat_tokens(chats, {});
   const auto requests = std::make_shared<std::vector<eval::Request>>();
   ChatList list{.digests = {}, .read = [requests](size_t index) { return (*requests)[index]; }};
-  for (const Json& chat : chats) {
+  for (host::JudgeChat& chat : chats) {
     eval::Request& request = requests->emplace_back();
-    request.context = chat.dump(-1, ' ', false, Json::error_handler_t::replace);
+    request.context = chat.messages.dump(-1, ' ', false, Json::error_handler_t::replace);
     request.kind = eval::Kind::kGenerate;
     request.generation = generation;
+    request.images = std::move(chat.images);
     list.digests.push_back(eval::request_digest({request}));
   }
   return list;

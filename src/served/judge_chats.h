@@ -12,7 +12,7 @@
 namespace muster::served {
 
 // The server's tokenizer is unknown, so the tokens of well-known templates are escaped.
-ChatList judge_chats(std::vector<Json> chats, const eval::Generation& generation);
+ChatList judge_chats(std::vector<host::JudgeChat> chats, const eval::Generation& generation);
 
 // One reply per chat. The collection has not stopped.
 std::vector<host::JudgeReply> judge_replies(const ChatList& chats, const Journal& journal,

@@ -377,6 +377,7 @@ const std::vector<Bound> kListedBounds = {
     {"AppendedPage.more_parts", kBinary, kItems},
     list("AppendedPage.images", kMaxAppendedPages),
     binary("StoredImage.digest"),
+    binary("StoredImage.original"),
     {"StoredImage.parts", kBinary, kItems},
     list("Appended.pages", kMaxAppendedPages),
     list("JobRow.appended", kMaxAppendedPages),

@@ -54,7 +54,7 @@ muster_fuzz_target(request_target 5000 SOURCES "${CMAKE_SOURCE_DIR}/src/web/http
 muster_fuzz_target(frame_cbor 2500)
 muster_fuzz_target(names 15000 LIBS muster_eval)
 muster_fuzz_target(benchmark_file 500 LIBS muster_eval_files)
-muster_fuzz_target(image_file 5000 LIBS muster_eval)
+muster_fuzz_target(image_file 5000 LIBS muster_eval_pictures)
 muster_fuzz_target(pickle 1000 LIBS muster_eval)
 muster_fuzz_target(scoring 1000 LIBS muster_eval)
 muster_fuzz_target(token_lists 10000 LIBS muster_eval_statistics)

@@ -103,7 +103,7 @@ class Images(unittest.TestCase):
             (f"{self.served.url}/chart.png", "fetches no address"),
             ("chart.png", "fetches no address"),
             ("data:image/png;base64,é", "not valid base64"),
-            (data_url(b"GIF89a"), "neither a PNG nor a JPEG"),
+            (data_url(b"GIF89a"), "not a PNG, JPEG or WebP"),
         ]:
             self.assert_refused(self.served.chat(asking(image_part(url))), where, words)
         self.assert_refused(self.served.chat(asking({"type": "image_url"})), where, "data:image/png;base64")

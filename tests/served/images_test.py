@@ -1,4 +1,4 @@
-"""A file's images reach a served model unchanged, or the command stops (docs/reference/images.md)."""
+"""A file's images reach a served model in their places, or the command stops (docs/reference/images.md)."""
 # ctest: LABELS needs.torch
 
 import base64
@@ -182,10 +182,12 @@ class Refusals(ImageTest):
         bad = {
             "cut.png": (A[:-20], "cut off"),
             "cut.jpg": (JPEG[:-2], "cut off"),
-            "flipped.png": (A[:60] + bytes([A[60] ^ 1]) + A[61:], "checksum"),
+            "flipped.png": (A[:60] + bytes([A[60] ^ 1]) + A[61:], "damaged"),
             "huge.png": (png_of(8000, 5001, b"x"), "40 megapixels"),
             "heavy.png": (A + bytes(8 << 20), "8 MiB"),
-            "other.png": (b"RIFF0000WEBPVP8 ", "image/webp"),
+            "other.png": (b"GIF89a", "image/gif"),
+            "cut.webp": (b"RIFF0000WEBPVP8 ", "cut off"),
+            "empty.png": (png_of(16, 16, b"no pixels"), "damaged"),
             "missing.png": (None, "does not exist"),
             "http://127.0.0.1:9/a.png": (None, "address"),
         }
@@ -193,8 +195,10 @@ class Refusals(ImageTest):
             if file:
                 (self.folder / name).write_bytes(file)
             rows = [{"image": one, "question": "?", "answer": "A"} for one in ("a.png", name)]
-            message = self.refusal("own.csv", rows, *SEND[1:], "--limit", "1")
+            message = self.refusal("own.csv", rows, *SEND[1:], *(() if file else ("--limit", "1")))
             self.assertRegex(message, f"line 3.*'{name}'.*{reason}.*--image_column ''")
+        rows = [{"image": one, "question": "?", "answer": "A"} for one in ("a.png", *(n for n in bad if bad[n][0]))]
+        self.assertEqual(self.asked("own.csv", rows, *SEND[1:], "--limit", "1"), ["[a.png]?"])
 
     def test_only_named_images_leave_the_machine(self):
         row = {"question": "?", "answer": "yes"}

@@ -52,7 +52,7 @@ Json generate_line(const eval::Request& request) {
     line["think_start"] = generation.think_start;
     line["plain_tokens"] = generation.plain_tokens;
   }
-  for (const eval::Image& image : request.images) line["images"].push_back(image.digest.hex());
+  for (const eval::Image& image : request.images) line["images"].push_back(image.name().hex());
   if (!generation.suppressed_tokens.empty())
     line["suppressed_tokens"] = generation.suppressed_tokens;
   return line;

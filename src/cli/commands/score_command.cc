@@ -189,6 +189,7 @@ Status score_job_texts(client::PoolClient& pool, const ScoreOptions& options, co
   bool has_any = false;
   client::RunGrading asked{.grading = scorer.on(pool, &row),
                            .rubric = scorer.rubric,
+                           .shows_images = scorer.shows_images(),
                            .leads = !options.name.empty(),
                            .only = options.task};
   asked.on_task = [&](const client::GradedTask& task) -> Status {
@@ -233,6 +234,8 @@ Status score_file_texts(const ScoreOptions& options, const std::string& path,
   const auto score = [&](const host::Grading& grading) -> Status {
     client::ResponseFormat format = options.format;
     scorer.add_column_use(format.use);
+    format.takes_images = !scorer.rubric.empty();
+    format.use.images = {options.scorer.image_columns, scorer.image_receivers()};
     format.shows_only_questions =
         scorer.judge && !runs_locally() && !options.scorer.send_restricted_texts;
     MUSTER_TRY(auto scored, client::score_file(path, grading, format, options.label_column));

@@ -88,6 +88,19 @@ void add_table_flags(CLI::App& command, Json& settings, bool runs_models) {
 
 }  // namespace
 
+CLI::Option* add_image_column_flag(CLI::App& command,
+                                   std::optional<std::vector<std::string>>& columns) {
+  return command
+      .add_option_function<std::string>(
+          "--image_column",
+          [&columns](const std::string& names) {
+            columns = CLI::detail::split(names, ',');
+            std::erase(*columns, "");
+          },
+          "The columns with each row's images, separated by commas, or '' to ask without images")
+      ->type_name("COLUMN");
+}
+
 void add_benchmark_flags(CLI::App& command, BenchmarkFlags& flags) {
   Json& settings = flags.settings;
   add_table_flags(command, settings, /*runs_models=*/true);
@@ -95,16 +108,7 @@ void add_benchmark_flags(CLI::App& command, BenchmarkFlags& flags) {
                    "The column with each row's system message, or '' for none");
   add_text_setting(command, settings, "tools_column", "COLUMN",
                    "The column with each row's tools, or '' to ask without tools");
-  command
-      .add_option_function<std::string>(
-          "--image_column",
-          [&flags](const std::string& names) {
-            flags.use.images.columns = CLI::detail::split(names, ',');
-            std::erase(*flags.use.images.columns, "");
-          },
-          "The columns with each row's images, separated by commas, or '' to ask without images")
-      ->type_name("COLUMN")
-      ->group(kBenchmarkGroup);
+  add_image_column_flag(command, flags.use.images.columns)->group(kBenchmarkGroup);
   command
       .add_flag_callback(
           "--keep_spaces", [&settings] { settings["keep_spaces"] = true; },

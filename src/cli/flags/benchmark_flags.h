@@ -41,6 +41,9 @@ Result<TaskWords> split_task_words(const std::vector<std::string>& words,
 // The options of the run that change the requests of a task.
 eval::TaskOptions task_options_of(const client::RunOptions& run);
 
+CLI::Option* add_image_column_flag(CLI::App& command,
+                                   std::optional<std::vector<std::string>>& columns);
+
 // As client::build_benchmarks(), and prints the notes.
 Result<client::Benchmarks> build_with_notes(std::span<const client::BenchmarkFile> files,
                                             const eval::TaskOptions& options);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "cli/flags/benchmark_flags.h"
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/job_flags.h"
 #include "cli/flags/served_args.h"
@@ -73,6 +74,11 @@ void add_regrading_flags(CLI::App& command, ScorerFlags& flags, client::HubDownl
   command
       .add_option("--device", flags.device,
                   "Where a judge on this machine computes: auto, cpu, cuda or cuda:N")
+      ->group(kGroup);
+  add_image_column_flag(command, flags.image_columns)
+      ->description(
+          "The columns with the images that a judge with a rubric gets, which may then leave this "
+          "machine, or '' to judge without images")
       ->group(kGroup);
   flags.share.download = std::move(download);
   add_share_flags(command, flags.share_weights, flags.share);

@@ -17,7 +17,8 @@ struct ScorerFlags {
   bool send_restricted_texts = false;
   client::HubPin pin;  // For the chat template of a local run's judge. May be null.
   // The members below come from add_regrading_flags().
-  std::string kept;  // The value of --grading.
+  std::string kept;                                       // The value of --grading.
+  std::optional<std::vector<std::string>> image_columns;  // As in eval::files::ImageUse.
   std::string device = "auto";
   bool share_weights = false;
   client::ShareOptions share;

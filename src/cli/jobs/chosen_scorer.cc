@@ -86,9 +86,9 @@ Result<pb::JobRow> run_judge_job(client::PoolClient& pool, const ChosenScorer& s
   MUSTER_TRY_STATUS(choose_arithmetic(pool, pinned));
   if (run != nullptr) MUSTER_TRY_STATUS(check_judges_lenders(*run, scorer.share));
   if (!runs_locally())
-    print_run_note(
-        "the lenders whose machines run the judge can read the prompts, targets, responses and "
-        "rubric");
+    print_run_note(std::string("the lenders whose machines run the judge can read the prompts, ") +
+                   (pinned.options().processor().empty() ? "" : "images, ") +
+                   "targets, responses and rubric");
   if (auto cache = scorer.cache) {
     cache->say = pool.on_news;
     MUSTER_TRY_STATUS(client::obtain_model(pinned, *cache));
@@ -118,6 +118,8 @@ Result<ChosenScorer> ChosenScorer::from_flags(const ScorerFlags& flags,
                                               const served::BaseUrl* evaluated) {
   ChosenScorer chosen;
   MUSTER_TRY(chosen.rubric, read_rubric(flags));
+  if (flags.image_columns && chosen.rubric.empty())
+    return fail(Code::kInvalidArgument, "--image_column is for a judge with a rubric; remove it");
   if (flags.judge().empty()) {
     MUSTER_TRY(chosen.grading, client::parse_scorer(flags.name));
     if (chosen.rubric.empty() && flags.judge_args.empty()) return chosen;
@@ -126,6 +128,8 @@ Result<ChosenScorer> ChosenScorer::from_flags(const ScorerFlags& flags,
                     " is for a judge; add --scorer judge:MODEL");
   }
   chosen.grading.has_rules_first = flags.has_rules_first();
+  chosen.may_send_images = flags.image_columns.has_value();
+  chosen.hides_images = flags.image_columns && flags.image_columns->empty();
   if (!flags.needs_pool()) {
     MUSTER_TRY(chosen.served_judge, ServedJudge::prepare(flags, run.force, proxy, evaluated));
     return chosen;
@@ -137,6 +141,19 @@ Result<ChosenScorer> ChosenScorer::from_flags(const ScorerFlags& flags,
   if (!judge) return fail(judge.error().in("the judge"));
   chosen.judge = *std::move(judge);
   return chosen;
+}
+
+std::string ChosenScorer::image_receivers() const {
+  if (!shows_images()) return "";
+  if (served_judge) return "the judge at " + served_judge->address();
+  return runs_locally() ? "" : kPoolAsReceiver;
+}
+
+Status ChosenScorer::check_reads_images() const {
+  if (!shows_images()) return {};
+  if (served_judge) return served_judge->check_reads_images();
+  MUSTER_TRY_STATUS(judge->request_with_images());
+  return {};
 }
 
 void ChosenScorer::add_column_use(eval::files::ColumnUse& use) const {
@@ -157,8 +174,14 @@ Status ChosenScorer::check_needs_no_targets(const std::string& name) const {
 host::Grading ChosenScorer::without_pool(const pb::JobRow* run) const {
   if (!served_judge) return grading;
   return with_judge(
-      [this, run](std::vector<Json> chats) -> Result<host::JudgeReplies> {
+      [this, run](std::vector<host::JudgeChat> chats) -> Result<host::JudgeReplies> {
         if (run != nullptr) MUSTER_TRY_STATUS(served_judge->check_may_read(*run));
+        if (run != nullptr && !may_send_images && host::has_images(chats)) {
+          return fail(Code::kDataLoss,
+                      "the run's images would leave this machine for " + image_receivers() +
+                          "; to send them, pass --image_column with their column's name" +
+                          host::kJudgeWithoutImages);
+        }
         return served_judge->ask(std::move(chats));
       },
       print_run_note);
@@ -169,7 +192,7 @@ host::Grading ChosenScorer::on(client::PoolClient& pool, const pb::JobRow* run) 
   const auto run_job = [this, &pool, run](const pb::JobRequest& request, eval::TaskData task) {
     return run_judge_job(pool, *this, run, request, std::move(task));
   };
-  const auto ask = [this, &pool, run_job](std::vector<Json> chats) {
+  const auto ask = [this, &pool, run_job](std::vector<host::JudgeChat> chats) {
     return judge->ask(pool, run_job, std::move(chats));
   };
   return with_judge(ask, [&pool](const std::string& news) { pool.on_news(news); });
@@ -178,8 +201,9 @@ host::Grading ChosenScorer::on(client::PoolClient& pool, const pb::JobRow* run) 
 host::Grading ChosenScorer::with_judge(host::AskJudge ask,
                                        std::function<void(const std::string&)> on_news) const {
   host::Grading whole = grading;
-  whole.judge = std::bind_front(host::grade_by_judge,
-                                host::Judging{std::move(ask), rubric, std::move(on_news)});
+  whole.judge =
+      std::bind_front(host::grade_by_judge,
+                      host::Judging{std::move(ask), rubric, std::move(on_news), hides_images});
   return whole;
 }
 

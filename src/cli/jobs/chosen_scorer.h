@@ -16,12 +16,18 @@
 
 namespace muster::cli {
 
+inline constexpr char kPoolAsReceiver[] = "the pool's server and lenders";
+
 // What --scorer selects: rules, a function or a judge.
 struct ChosenScorer {
   host::Grading grading;               // Without the judge, which needs a pool.
   std::optional<client::Judge> judge;  // One that runs on a pool.
   std::shared_ptr<ServedJudge> served_judge;
   std::string rubric;
+  bool hides_images = false;  // The user has passed --image_column ''.
+  // The user has agreed that the images of the runs go to a served judge. A pool's judge needs no
+  // consent for a run, whose images that pool already has.
+  bool may_send_images = false;
   std::optional<client::ShareOptions> share, cache;  // For the judge's weights, as in RunPlan.
 
   // kInvalidArgument: the flags do not fit together. `run` has the settings of a judge's job.
@@ -32,6 +38,12 @@ struct ChosenScorer {
 
   [[nodiscard]] bool has_judge() const { return judge || served_judge; }
   [[nodiscard]] bool is_automatic() const { return grading.is_automatic() && !has_judge(); }
+
+  [[nodiscard]] bool shows_images() const { return !rubric.empty() && !hides_images; }
+  // Who gets the images because of the judge, as in eval::files::ImageUse.
+  [[nodiscard]] std::string image_receivers() const;
+  // kUnsupported if the judge needs images, and is known to read none.
+  [[nodiscard]] Status check_reads_images() const;
 
   // Adds what a judge wants of a file's columns.
   void add_column_use(eval::files::ColumnUse& use) const;

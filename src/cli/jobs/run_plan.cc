@@ -153,6 +153,16 @@ eval::files::ColumnUse column_use_of(const RunFlags& flags) {
           .images = flags.benchmark.use.images};
 }
 
+// As in eval::files::ImageUse.
+std::string image_receivers_of(const RunPlan& plan) {
+  const std::string of_model = plan.served      ? "the server at " + plan.served->url.authority()
+                               : runs_locally() ? ""
+                                                : kPoolAsReceiver;
+  const std::string of_judge = plan.scorer.image_receivers();
+  if (of_judge.empty() || of_judge == of_model) return of_model;
+  return of_model.empty() ? of_judge : of_model + ", and " + of_judge;
+}
+
 Status check_can_group(const std::vector<eval::TaskData>& files,
                        const std::vector<std::string>& columns) {
   for (const eval::TaskData& file : files) {
@@ -197,6 +207,7 @@ Result<RunPlan> plan_files(const RunFlags& flags, const BenchmarkFiles& files, R
                                           remedy + eval::files::kWithoutImages);
     }
   }
+  if (plan.has_images()) MUSTER_TRY_STATUS(plan.scorer.check_reads_images());
   // For images, pin_job() names an extra that includes lm-eval.
   if (options.chat.apply_chat_template && !plan.served && !plan.has_images()) {
     Status installed =
@@ -450,8 +461,8 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
   plan.chat = flags.lm_eval.chat;
   plan.chat.local.proxy = flags.server.proxy;
   flags.benchmark.use = column_use_of(flags);
-  flags.benchmark.use.images.leaves_machine =
-      !flags.only_prints && (plan.served || !runs_locally());
+  if (!flags.only_prints) flags.benchmark.use.images.receivers = image_receivers_of(plan);
+  plan.scorer.may_send_images = true;  // Reading the files checks that.
   flags.benchmark.use.asks_with_letters =
       plan.served && plan.run.options.lm_eval().apply_chat_template();
   flags.benchmark.use.asking = asking;

@@ -119,12 +119,22 @@ Status ServedJudge::check_may_read(const pb::JobRow& run) const {
           "; to send its texts to " + endpoint_.url.authority() + ", add --send_restricted_texts");
 }
 
-Result<host::JudgeReplies> ServedJudge::ask(std::vector<Json> chats) {
-  print_run_note("the judge at " + endpoint_.url.authority() +
-                 " receives the prompts, targets, responses and rubric");
+Status ServedJudge::check_reads_images() const {
+  if (!info_.ignores_images) return {};
+  return fail(Code::kUnsupported, "the judge: " + endpoint_.model +
+                                      " cannot read images; name another model" +
+                                      host::kJudgeWithoutImages);
+}
+
+Result<host::JudgeReplies> ServedJudge::ask(std::vector<host::JudgeChat> chats) {
+  const bool has_images = host::has_images(chats);
+  if (has_images) MUSTER_TRY_STATUS(check_reads_images());
+  print_run_note("the judge at " + address() + " receives the prompts, " +
+                 (has_images ? "images, " : "") + "targets, responses and rubric");
   const served::ChatList list = served::judge_chats(std::move(chats), generation_);
   eval::Request settings = list.read(0);
   settings.context.clear();
+  settings.images.clear();
   const std::string identity =
       Json::array({served::model_identity(endpoint_, info_), endpoint_.settings(), think_end_token_,
                    eval::request_digest({settings}).hex()})

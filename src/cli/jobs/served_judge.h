@@ -27,8 +27,11 @@ class ServedJudge {
 
   // kInvalidArgument if the run's texts are restricted, and the user has not allowed sending them.
   [[nodiscard]] Status check_may_read(const pb::JobRow& run) const;
+  // kUnsupported if the server says that the model reads no images.
+  [[nodiscard]] Status check_reads_images() const;
+  [[nodiscard]] std::string address() const { return endpoint_.url.authority(); }
   // A host::AskJudge.
-  Result<host::JudgeReplies> ask(std::vector<Json> chats);
+  Result<host::JudgeReplies> ask(std::vector<host::JudgeChat> chats);
 
  private:
   Status connect();

@@ -433,9 +433,11 @@ Status Sweep::grade_locally(SweepJob& job) {
     return {};
   }
   show_step("scoring the answers");
-  auto scored = client::grade_run(
-      pool_, job.row,
-      {.grading = grading, .rubric = output_.answer_scorer.rubric, .leads = output_.grading_leads});
+  auto scored = client::grade_run(pool_, job.row,
+                                  {.grading = grading,
+                                   .rubric = output_.answer_scorer.rubric,
+                                   .shows_images = output_.answer_scorer.shows_images(),
+                                   .leads = output_.grading_leads});
   if (!scored) {
     return fail(scored.error().code,
                 scored.error().message + ". Job " + job.row.job() +

@@ -186,21 +186,12 @@ Status add_file_items(const Documents& documents, const std::vector<Document>& p
 
 // Gives the item's request the images that its messages have, including those of its examples.
 Status list_item_images(const ImageMap& known, Item& item) {
-  Request& request = item.requests.front();
   for (const Json& message : item.messages) {
-    for (const ImageMarker& marker :
-         find_image_markers(message["content"].get_ref<const std::string&>())) {
-      const auto image = known.find(marker.digest);
-      if (image == known.end())
-        return bad_file("its text has " + image_marker(marker.digest) + ", but no such image");
-      request.images.push_back(image->second);
-    }
+    const Status listed = list_marked_images(message["content"].get_ref<const std::string&>(),
+                                             known, item.requests.front().images);
+    if (!listed) return bad_file(listed.error().message);
   }
-  const size_t bytes = image_bytes(request.images) + request.context.size();
-  if (bytes <= kMaxItemBytes && request.images.size() <= kMaxItemImages) return {};
-  return bad_file("its prompt has " + std::to_string(request.images.size()) + " images and " +
-                  std::to_string(bytes) + " bytes, and the limits are 128 images and 8 MiB; " +
-                  "use smaller or fewer images" + kWithoutImages);
+  return {};
 }
 
 Status add_images(const FileDocuments& file, const FileDocuments* examples, TaskData& data) {

@@ -12,9 +12,10 @@ inline constexpr char kWithoutImages[] = ", or pass --image_column '' to ask wit
 
 struct ImageUse {
   std::optional<std::vector<std::string>> columns{};  // Of --image_column. Empty: no images.
-  bool leaves_machine = false;                        // The images go to a pool or a server.
-  bool needs_columns = true;                          // Otherwise a file may lack any of `columns`.
+  std::string receivers{};    // Such as "the pool's server and lenders". Empty: they stay here.
+  bool needs_columns = true;  // Otherwise a file may lack any of `columns`.
 
+  [[nodiscard]] bool leaves_machine() const { return !receivers.empty(); }
   [[nodiscard]] bool is_off() const { return columns && columns->empty(); }
 };
 

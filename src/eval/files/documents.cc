@@ -569,7 +569,7 @@ Result<FileDocuments> read_documents(const Table& table, const Settings& setting
   summary += find_kind(table, layout, settings, findings.are_arrays, file) + gold_words;
   if (!answers::is_list_kind(file.kind))
     file.notes.insert(file.notes.end(), notes_on_alternatives.begin(), notes_on_alternatives.end());
-  file.notes.push_back(summary + "; " + describe(layout, table));
+  file.summary = file.notes.emplace_back(summary + "; " + describe(layout, table));
   for (const Row* row : rows) file.places.push_back(table.place(row->number));
   return file;
 }

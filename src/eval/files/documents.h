@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -22,7 +23,8 @@ struct FileDocuments {
   Output type = Output::kMultipleChoice;
   std::vector<Document> documents;  // At least one.
   std::optional<GoldFormat> gold_format;
-  std::vector<std::string> notes;   // How the file was read, for the user.
+  std::vector<std::string> notes;  // How the file was read, for the user.
+  std::string summary{};  // The last of those notes, which says what the columns are used for.
   std::vector<std::string> places;  // Of each document, such as "line 7".
   bool has_conversations = false;   // Otherwise Document::messages only adds a system message.
   std::string dropped;         // A note for the result, on what the benchmark lacks of the file.
@@ -31,11 +33,12 @@ struct FileDocuments {
   std::vector<Json> columns;   // As read_own_columns() gives them.
   answers::TargetKind kind = answers::TargetKind::kOther;
   QuestionForm form{};
-  bool has_calls = false;                  // As in Layout.
-  bool shows_choices = false;              // The user's prompt lists them.
-  bool has_images = false;                 // As in Table.
-  ImageMap images{};                       // The caller adds those of take_images().
-  bool has_roles = false;                  // It has conversations, system messages or tools.
+  bool has_calls = false;                        // As in Layout.
+  bool shows_choices = false;                    // The user's prompt lists them.
+  bool has_images = false;                       // As in Table.
+  ImageMap images{};                             // The caller adds those of take_images().
+  std::map<Digest, std::string> image_places{};  // The same, with the file's name.
+  bool has_roles = false;                        // It has conversations, system messages or tools.
   bool has_completions = false;            // Its columns `prompt` and `completion` have texts.
   std::vector<std::string> class_names{};  // Those of Table for the column of targets.
   bool has_lost_nulls = false;             // As in Table.

@@ -9,12 +9,14 @@
 #include "eval/files/conversation.h"
 #include "eval/files/messages.h"
 #include "eval/files/side_columns.h"
+#include "eval/images/markers.h"
 #include "eval/text.h"
 #include "eval/values/lists.h"
 
 namespace muster::eval::files {
 namespace {
 
+constexpr const char* kMediaLabelStart = "[media: ";
 constexpr std::string_view kRetrievedNames[] = {"retrievedcontexts", "retrievalcontext",
                                                 "retrievedcontext", "documents", "userinput"};
 constexpr std::string_view kEarlierTurnsNames[] = {"history", "chathistory", "conversationhistory"};
@@ -44,6 +46,22 @@ std::string join_distinct_inputs(const std::vector<std::string>& texts) {
   return joined;
 }
 
+// The images of the row's columns begin the last message, unless a message already has them.
+void add_images_of(const Row& row, const Table& table, Json& messages) {
+  if (table.image_columns.empty()) return;
+  const std::string shown = messages.dump(-1, ' ', false, Json::error_handler_t::replace);
+  std::string markers;
+  for (const size_t column : table.image_columns) {
+    for (const ImageMarker& found : find_image_markers(row.at(column).dump())) {
+      const std::string marker = image_marker(found.digest);
+      if (shown.find(marker) == std::string::npos) markers += marker;
+    }
+  }
+  if (markers.empty()) return;
+  if (messages.empty()) messages.push_back({{"role", "user"}, {"content", ""}});
+  messages.back()["content"] = markers + get_string(messages.back(), "content").value_or("");
+}
+
 // As in "image", "image_2" or "audio_path".
 bool names_media(std::string_view key) {
   constexpr std::string_view kMedia[] = {"image", "img", "picture", "photo", "audio", "video"};
@@ -60,7 +78,12 @@ bool names_media(std::string_view key) {
 std::string media_label(const std::string& content) {
   constexpr size_t kMaxShownBytes = 200;
   if (is_blank(content)) return "";
-  return "[media: " + (content.size() > kMaxShownBytes ? sha256(content).hex() : content) + "]";
+  return kMediaLabelStart + (content.size() > kMaxShownBytes ? sha256(content).hex() : content) +
+         "]";
+}
+
+bool has_media_label(std::string_view text) {
+  return text.find(kMediaLabelStart) != std::string_view::npos;
 }
 
 std::optional<bool> verdict_in_cell(const Json& cell) {
@@ -160,6 +183,7 @@ Json ShownInput::messages_of(const Row& row, const std::string& question) const 
     texts.push_back(input_in_cell(row.at(*column)));
   if (const std::string text = join_distinct_inputs(texts); !text.empty())
     chat.messages.push_back({{"role", "user"}, {"content", text}});
+  add_images_of(row, *table_, chat.messages);
   if (system_ && !chat.messages.empty()) chat.add_system(input_in_cell(row.at(*system_)));
   return std::move(chat.messages);
 }

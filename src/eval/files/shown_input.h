@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -17,6 +18,7 @@ namespace muster::eval::files {
 
 // Stands for an image, a sound or a video in a text. `content` is its name, its hash or its data.
 std::string media_label(const std::string& content);
+bool has_media_label(std::string_view text);
 
 // True for true, yes, 1, correct, right and pass, and false for their opposites, in any case.
 std::optional<bool> verdict_in_cell(const Json& cell);

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "eval/images/image_check.h"
+#include "eval/images/image_file.h"
 
 namespace muster::eval {
 namespace {

@@ -17,7 +17,7 @@ std::string to_data_url(std::string_view image);
 bool is_inline_image(std::string_view text);
 
 // The bytes of either form. The URL's own type is ignored, because it is often wrong.
-// kDataLoss as in check_image().
+// kDataLoss: the message begins with "it".
 Result<std::string> decode_inline_image(std::string_view text);
 
 }  // namespace muster::eval

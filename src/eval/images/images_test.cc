@@ -1,4 +1,3 @@
-#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <set>
@@ -6,50 +5,11 @@
 
 #include "eval/images/data_url.h"
 #include "eval/images/files_for_test.h"
-#include "eval/images/image_check.h"
 #include "eval/images/markers.h"
 #include "eval/item.h"
 
 namespace muster::eval {
 namespace {
-
-using testing::HasSubstr;
-
-TEST(Images, NoBeginningOfAFilePasses) {
-  for (const std::string& file : {png_for_test(3, 2), jpeg_for_test(3, 2)}) {
-    EXPECT_EQ(check_image(file).value().digest, sha256(file));
-    EXPECT_TRUE(check_image(file + "a phone's video"));
-    for (size_t size = 0; size < file.size(); ++size)
-      EXPECT_FALSE(check_image(file.substr(0, size))) << size;
-  }
-}
-
-TEST(Images, TheEndOfAThumbnailIsNotTheEndOfItsPhoto) {
-  const std::string thumbnail = jpeg_for_test(1, 1), photo = jpeg_for_test(9000, 9000);
-  const std::string start =
-      std::string("\xff\xd8\xff\xe1") + '\0' + static_cast<char>(thumbnail.size() + 2) + thumbnail;
-  EXPECT_THAT(check_image(start).error().message, HasSubstr("cut off"));
-  EXPECT_THAT(check_image(start + photo.substr(2)).error().message, HasSubstr("9000 x 9000"));
-}
-
-TEST(Images, EveryChangedByteOfAPngIsFound) {
-  const std::string file = png_for_test(3, 2);
-  for (size_t at = 0; at < file.size(); ++at) {
-    std::string changed = file;
-    changed[at] ^= 4;
-    EXPECT_FALSE(check_image(changed)) << at;
-  }
-}
-
-TEST(Images, HaveAtMostFortyMegapixels) {
-  for (const auto make :
-       {+[](uint32_t w, uint32_t h) { return png_for_test(w, h); }, jpeg_for_test}) {
-    EXPECT_TRUE(check_image(make(8000, 5000)));
-    EXPECT_FALSE(check_image(make(8000, 5001)));
-    EXPECT_FALSE(check_image(make(0, 5)));
-  }
-  EXPECT_FALSE(check_image(png_for_test(1U << 16, 1U << 16)));  // The product has 33 bits.
-}
 
 TEST(Images, Base64MayHaveLineBreaksAndLackItsPadding) {
   for (const char* end : {"", "a", "ab"}) {

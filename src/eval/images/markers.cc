@@ -43,6 +43,18 @@ std::vector<ImageMarker> find_image_markers(std::string_view text) {
   return markers;
 }
 
+Status list_marked_images(std::string_view text, const ImageMap& by_name,
+                          std::vector<Image>& images) {
+  for (const ImageMarker& marker : find_image_markers(text)) {
+    const auto image = by_name.find(marker.digest);
+    if (image == by_name.end())
+      return fail(Code::kNotFound,
+                  "its text has " + image_marker(marker.digest) + ", but no such image");
+    images.push_back(image->second);
+  }
+  return {};
+}
+
 std::string replace_image_markers(std::string_view text, std::string_view replacement) {
   std::string replaced;
   size_t done = 0;

@@ -8,6 +8,7 @@
 
 #include "base/digest.h"
 #include "base/json.h"
+#include "eval/images/image.h"
 
 // In a document or a message, an image is the text <image:SHA256>. Hashing, pairing and few-shot
 // examples therefore tell images apart without knowing about them. A marker only becomes an image
@@ -32,6 +33,10 @@ std::vector<ImageMarker> find_image_markers(std::string_view text);
 
 // The markers in the prompt of a file's row (Item::doc), joined. Empty for any other document.
 std::string markers_of_document(const Json& doc);
+
+// Appends the image of each marker in the text. kNotFound: `by_name` lacks one.
+Status list_marked_images(std::string_view text, const ImageMap& by_name,
+                          std::vector<Image>& images);
 
 std::string replace_image_markers(std::string_view text, std::string_view replacement);
 // Puts the markers in place of the placeholders in `texts`, in order. Without placeholders they

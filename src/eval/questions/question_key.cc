@@ -34,7 +34,7 @@ uint64_t question_key(const Item& item, bool has_examples) {
     const Request& request = item.requests[i];
     key = extended_key(key, has_examples ? question.own_context(i) : request.context);
     key = extended_key(key, request.continuation);
-    for (const Image& image : request.images) key = extended_key(key, image.digest.view());
+    for (const Image& image : request.images) key = extended_key(key, image.name().view());
   }
   return key;
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -7,6 +8,7 @@
 
 #include "base/json.h"
 #include "base/result.h"
+#include "eval/images/image.h"
 
 // What judging needs of a model, wherever it runs.
 namespace muster::host {
@@ -33,9 +35,21 @@ struct JudgeReplies {
   std::vector<JudgeReply> replies{};  // One per chat.
 };
 
-// Each chat is a list of {role, content} that ends with the user's message. There is at least one.
-// The contents are as they were written, so apply escape_chat_tokens() (judge_prompt.h) unless the
-// model does so itself. A chat that is too long must fail, and must not be cut.
-using AskJudge = std::function<Result<JudgeReplies>(std::vector<Json> chats)>;
+struct JudgeChat {
+  Json messages;  // A list of {role, content} that ends with the user's message.
+  std::vector<eval::Image> images{};  // Prepared, and one for each marker in that message.
+};
+
+inline bool has_images(const std::vector<JudgeChat>& chats) {
+  return std::ranges::any_of(chats, [](const JudgeChat& chat) { return !chat.images.empty(); });
+}
+
+// There is at least one chat. The contents are as they were written, so apply escape_chat_tokens()
+// (judge_prompt.h) unless the model does so itself. A chat that is too long must fail, and must not
+// be cut. kUnsupported: a chat has images, and the model reads none.
+using AskJudge = std::function<Result<JudgeReplies>(std::vector<JudgeChat> chats)>;
+
+// Ends each refusal of a judge's images.
+inline constexpr char kJudgeWithoutImages[] = ", or pass --image_column '' to judge without images";
 
 }  // namespace muster::host

@@ -201,26 +201,30 @@ bool retracts_verdict(bool verdict, std::string_view rest) {
 
 }  // namespace
 
-std::string judge_question(const std::string& rubric, const Json& shown, const Sample& sample) {
+std::string judge_question(const std::string& rubric, const Json& shown, const Sample& sample,
+                           bool shows_images) {
   constexpr size_t kLetters = 26;
+  const auto labelled = [](const std::string& text) {
+    return eval::replace_image_markers(text, eval::kImageLabel);
+  };
   const eval::answers::Problem& problem = *sample.problem;
-  std::string text = rubric.empty() ? "" : judge_field("Rubric", rubric);
+  std::string input, rest;
   if (shown.is_array() && !shown.empty()) {
-    text += eval::replace_image_markers(shown_fields(shown), eval::kImageLabel);
+    input = shown_fields(shown);
   } else if (!problem.question.empty() || !problem.images.empty()) {
-    text += judge_field("Question", eval::replace_image_markers(problem.images, eval::kImageLabel) +
-                                        problem.question);
+    input = judge_field("Question", problem.images + problem.question);
   }
   for (size_t i = 0; i < problem.choices.size(); ++i) {
     const std::string name =
         i < kLetters ? std::string(1, static_cast<char>('A' + i)) : std::to_string(i + 1);
-    text += judge_field("Choice " + name,
-                        eval::replace_image_markers(problem.choices[i], eval::kImageLabel));
+    rest += judge_field("Choice " + name, labelled(problem.choices[i]));
   }
-  text += judge_field("Response", sample.response);
+  rest += judge_field("Response", sample.response);
   for (size_t i = 0; i < problem.targets.size(); ++i)
-    text += judge_field(i == 0 ? "Reference" : "Also right", problem.targets[i]);
-  return text + (rubric.empty() ? "Same answer?" : "Meets the rubric?");
+    rest += judge_field(i == 0 ? "Reference" : "Also right", problem.targets[i]);
+  if (rubric.empty()) return labelled(input + rest) + "Same answer?";
+  return labelled(judge_field("Rubric", rubric)) + (shows_images ? input : labelled(input)) +
+         labelled(rest) + "Meets the rubric?";
 }
 
 Json judge_chat(bool has_rubric, std::string question) {
@@ -231,7 +235,7 @@ Json judge_chat(bool has_rubric, std::string question) {
   return chat;
 }
 
-void escape_chat_tokens(std::vector<Json>& chats, const std::vector<std::string>& tokens) {
+void escape_chat_tokens(std::vector<JudgeChat>& chats, const std::vector<std::string>& tokens) {
   const std::set<std::string_view> known(tokens.begin(), tokens.end());
   std::array<std::set<size_t>, 256> lengths;  // By the first byte.
   for (const std::string_view token : known) {
@@ -242,8 +246,8 @@ void escape_chat_tokens(std::vector<Json>& chats, const std::vector<std::string>
     return std::ranges::any_of(lengths.at(static_cast<unsigned char>(text.front())),
                                [&](size_t bytes) { return known.contains(text.substr(0, bytes)); });
   };
-  for (Json& chat : chats) {
-    for (Json& message : chat) {
+  for (JudgeChat& chat : chats) {
+    for (Json& message : chat.messages) {
       if (message["role"] != "user") continue;
       std::string escaped;
       for (std::string_view rest = message["content"].get_ref<const std::string&>();

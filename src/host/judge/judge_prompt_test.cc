@@ -22,9 +22,9 @@ TEST(JudgePrompt, ATextIsAsWrittenAndAddsNoLineOfThePromptsOwn) {
 }
 
 std::string escaped(const std::string& text, const std::vector<std::string>& tokens) {
-  std::vector<Json> chats{judge_chat(false, text)};
+  std::vector<JudgeChat> chats{{judge_chat(false, text)}};
   escape_chat_tokens(chats, tokens);
-  return chats[0].back()["content"].get<std::string>();
+  return chats[0].messages.back()["content"].get<std::string>();
 }
 
 TEST(JudgePrompt, OnlyTheJudgesTokensAreEscaped) {

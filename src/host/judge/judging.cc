@@ -10,6 +10,8 @@
 #include "base/digest.h"
 #include "base/printable.h"
 #include "eval/files/table.h"
+#include "eval/images/markers.h"
+#include "eval/pictures/image_preparer.h"
 #include "host/judge/controls.h"
 #include "host/judge/judge_prompt.h"
 #include "host/judge/rubric.h"
@@ -83,6 +85,33 @@ class JudgeSession {
 
  private:
   [[nodiscard]] bool has_rubric() const { return !judging_.rubric.empty(); }
+  // Without a rubric, it only compares two texts.
+  [[nodiscard]] bool needs_images() const { return has_rubric() && !judging_.hides_images; }
+
+  [[nodiscard]] Error lacks_images(size_t text) const {
+    return {Code::kUnsupported, set_.name + ", " + set_.place(text) +
+                                    ": a judge with a rubric must see the images, and only their "
+                                    "names are here; score the run or the file that has them" +
+                                    kJudgeWithoutImages};
+  }
+
+  // Lists and prepares the images of all questions, so that a bad one shows before any is asked.
+  Status add_images() {
+    std::vector<eval::ImagePreparer::Prompt> prompts;
+    std::vector<size_t> texts;
+    for (size_t text = 0; text < samples_.size(); ++text) {
+      const size_t index = reply_of_[text];
+      if (index >= questions_.size() || !images_[index].empty()) continue;
+      if ((!set_.sources.empty() && set_.sources[set_.texts[text].problem].has_named_media) ||
+          !eval::list_marked_images(questions_[index], set_.images, images_[index]))
+        return fail(lacks_images(text));
+      prompts.push_back({&images_[index], questions_[index].size()});
+      texts.push_back(text);
+    }
+    return eval::ImagePreparer().prepare(prompts, [&](size_t prompt, const eval::Image* image) {
+      return set_.name + ", " + set_.place(texts[prompt]) + (image == nullptr ? "" : ", an image");
+    });
+  }
 
   // Returns the index of its reply.
   size_t add_question(size_t problem, std::string_view response) {
@@ -90,8 +119,8 @@ class JudgeSession {
     const ResponseSet::Source& source = set_.sources.empty() ? kUnknown : set_.sources[problem];
     std::string rubric = fill_rubric(judging_.rubric, source.columns, unknown_names_);
     if (has_rubric() && eval::files::is_blank(rubric)) return kNoRubric;
-    std::string question =
-        judge_question(rubric, source.messages, {&set_.problems[problem], response});
+    std::string question = judge_question(rubric, source.messages,
+                                          {&set_.problems[problem], response}, needs_images());
     const auto [entry, is_new] = known_.emplace(sha256(question), questions_.size());
     if (is_new) questions_.push_back(std::move(question));
     return entry->second;
@@ -114,13 +143,14 @@ class JudgeSession {
     }
     // Only a reply identifies the model.
     if (questions_.empty()) questions_.push_back(example_question());
-    return {};
+    images_.resize(questions_.size());
+    return needs_images() ? add_images() : Status();
   }
 
   Status ask_up_to(size_t end) {
-    std::vector<Json> chats;
+    std::vector<JudgeChat> chats;
     for (size_t i = answered_.replies.size(); i < end; ++i)
-      chats.push_back(judge_chat(has_rubric(), std::move(questions_[i])));
+      chats.push_back({judge_chat(has_rubric(), std::move(questions_[i])), std::move(images_[i])});
     MUSTER_TRY(JudgeReplies batch, judging_.ask(std::move(chats)));
     if (!answered_.replies.empty() && batch.identity != answered_.identity)
       return fail(Code::kFailed, "the judge changed while it graded " + set_.name);
@@ -153,6 +183,7 @@ class JudgeSession {
     // The metric has the edition of the rules. With that in the hash, a new edition would rename
     // the score, and nothing would show that an older run had the same judge.
     if (by_rules_ != nullptr) version.add_field("rules 1");
+    if (needs_images() && !set_.images.empty()) version.add_field("images");
     info.set_version(version.finish_sha256().hex().substr(0, kHashDigits));
     std::string name = wire::fit_text(printable(answered_.label), kMaxLabelNameBytes);
     std::ranges::replace(name, ',', '_');  // It would end the name of a metric.
@@ -270,6 +301,7 @@ class JudgeSession {
   std::span<const Sample> samples_;
   const GradedSet* by_rules_;
   std::vector<std::string> questions_;
+  std::vector<std::vector<eval::Image>> images_;  // By question.
   std::map<Digest, size_t> known_;
   std::map<size_t, bool> controls_;  // Whether it is right, by the index of its reply.
   std::vector<size_t> reply_of_;     // By text.

@@ -16,11 +16,12 @@ struct Judging {
   std::string rubric{};  // May be empty.
   // Gets what the user should know before the judge has finished. It may quote a reply.
   std::function<void(const std::string&)> on_news{};
+  bool hides_images = false;  // Otherwise a judge with a rubric gets what the model saw.
 };
 
 // A JudgeGrader. It asks for the controls and the first texts, and then for the rest. Equal prompts
-// are asked once. kUnsupported: a problem has no target, and there is no rubric. Other errors are
-// those of `judging.ask`.
+// are asked once. kUnsupported: a problem has no target, and there is no rubric, or the judge needs
+// images that the set lacks. Other errors are those of `judging.ask` and eval::ImagePreparer.
 Result<GradedSet> grade_by_judge(const Judging& judging, const ResponseSet& set,
                                  std::span<const Sample> samples, const GradedSet* by_rules);
 

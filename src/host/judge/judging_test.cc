@@ -6,6 +6,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "eval/images/image_file.h"
+#include "eval/images/markers.h"
+#include "eval/pictures/png_file.h"
 #include "host/judge/controls.h"
 #include "host/judge/rubric.h"
 #include "host/scores/sources.h"
@@ -43,11 +46,11 @@ class JudgingTest : public testing::Test {
 
   GradedSet grade(const std::function<std::string(const std::string&)>& reply,
                   bool has_rules_first = false) {
-    const AskJudge ask = [&](const std::vector<Json>& chats) -> Result<JudgeReplies> {
+    const AskJudge ask = [&](const std::vector<JudgeChat>& chats) -> Result<JudgeReplies> {
       batches_.push_back(chats.size());
       JudgeReplies answered{.name = "lab/judge", .label = "judge", .identity = "weights"};
-      for (const Json& chat : chats) {
-        asked_.push_back(chat.back()["content"].get<std::string>());
+      for (const JudgeChat& chat : chats) {
+        asked_.push_back(chat.messages.back()["content"].get<std::string>());
         answered.replies.push_back({.text = reply(asked_.back())});
       }
       return answered;
@@ -65,6 +68,34 @@ class JudgingTest : public testing::Test {
   std::vector<std::string> asked_, news_;
   std::vector<size_t> batches_;
 };
+
+TEST_F(JudgingTest, OnlyARubricGetsTheImagesAndOnlyThoseThatTheModelSaw) {
+  const std::string bare = eval::encode_png(eval::Picture({2, 2}, 1), SIZE_MAX).value();
+  const eval::Image own = eval::image_in_memory(bare + "a trailer"),
+                    other = eval::image_in_memory("another row's");
+  add("a cat", "a cat" + eval::image_marker(other.digest));
+  set_.problems[0].images = eval::image_marker(own.digest);
+  set_.images = {{own.digest, own}, {other.digest, other}};
+  std::vector<std::string> files;
+  const AskJudge ask = [&](const std::vector<JudgeChat>& chats) -> Result<JudgeReplies> {
+    for (const JudgeChat& chat : chats) {
+      for (const eval::Image& image : chat.images) files.push_back(image.read().value());
+    }
+    return JudgeReplies{.replies = std::vector<JudgeReply>(chats.size(), {.text = "Yes."})};
+  };
+  const auto version = [&](const std::string& rubric, bool hides_images) {
+    const Judging judging{ask, rubric, {}, hides_images};
+    return grade_responses(set_, {.judge = std::bind_front(grade_by_judge, judging)})
+        .map([](const GradedSet& graded) { return graded.info.version(); });
+  };
+  EXPECT_TRUE(version("", false));
+  const std::string blind = version("It fits.", true).value();
+  EXPECT_TRUE(files.empty());
+  EXPECT_NE(version("It fits.", false).value(), blind);
+  EXPECT_THAT(files, testing::ElementsAre(bare));
+  set_.images.clear();
+  EXPECT_THAT(version("It fits.", false).error().message, HasSubstr("must see the images"));
+}
 
 TEST_F(JudgingTest, AConstantVerdictFailsTheControlsOfAnyNumberOfRows) {
   for (int rows = 1; rows <= 40; ++rows) {

@@ -12,6 +12,7 @@
 #include "base/json.h"
 #include "base/result.h"
 #include "eval/answers/reading.h"
+#include "eval/images/image.h"
 #include "eval/tasks/floor.h"
 #include "eval/thinking.h"
 #include "host/grading/grader.h"
@@ -38,7 +39,8 @@ struct ResponseSet {
     // What the model saw, as a list of {role, content}. The role "context" is text before the
     // question. Empty: it is not known.
     Json messages{};
-    Json columns{};  // The row's cells by name, which a rubric may use.
+    Json columns{};                // The row's cells by name, which a rubric may use.
+    bool has_named_media = false;  // The model also got an image or a sound that is not stored.
   };
 
   std::string name;
@@ -49,6 +51,7 @@ struct ResponseSet {
   // Set if the prompts begin the thinking, and the texts still have it.
   const eval::ThinkingFormat* open_thinking = nullptr;
   std::vector<Source> sources{};      // One per problem, but only if a judge grades the set.
+  eval::ImageMap images{};            // By name, for a judge: those of the whole run or file.
   std::vector<uint64_t> questions{};  // As eval::question_key(): one per problem, or none.
   // The token limit that the texts probably had, if nothing records which of them reached it.
   uint32_t unrecorded_limit = 0;
@@ -103,6 +106,7 @@ struct Grading {
   std::optional<LmEvalSettings> math;  // Where Python's steps run. Absent: search for it.
   JudgeGrader judge;                   // It needs a model, so a client supplies it.
   bool has_rules_first = false;        // The judge gets only the misses of `scorer`.
+  eval::ImageMap images{};             // For the sets of a run.
 
   [[nodiscard]] bool is_by_rules() const { return function.empty() && !judge; }
   [[nodiscard]] bool is_automatic() const { return !scorer && is_by_rules(); }

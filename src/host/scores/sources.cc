@@ -1,4 +1,5 @@
 #include "host/scores/sources.h"
+#include "eval/files/shown_input.h"
 
 #include <cstdint>
 #include <optional>
@@ -17,7 +18,9 @@ ResponseSet::Source source_of(const eval::Item& item, Json columns, eval::Preamb
         columns.emplace(field.key(), Json(field.value()));
     }
   }
-  return {question.messages(), std::move(columns)};
+  const bool has_named_media =
+      !item.requests.empty() && eval::files::has_media_label(item.requests.front().context);
+  return {question.messages(), std::move(columns), has_named_media};
 }
 
 std::vector<ResponseSet::Source> sources_of(const eval::TaskData& task) {

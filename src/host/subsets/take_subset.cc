@@ -90,4 +90,9 @@ void take_file_subset(const pb::JobRequest& request, std::vector<eval::TaskData>
   for (eval::TaskData& file : files) draw_from_tasks({&file}, request.subset(), false);
 }
 
+eval::ItemList file_subset_of(eval::TaskData file, size_t questions) {
+  draw_from_tasks({&file}, questions, false);
+  return std::move(file.items);
+}
+
 }  // namespace muster::host

@@ -17,4 +17,7 @@ void take_subset(const pb::JobRequest& request, std::vector<eval::TaskData>& tas
 // The same for a user's files, whose names do not affect the choice.
 void take_file_subset(const pb::JobRequest& request, std::vector<eval::TaskData>& files);
 
+// The items of one file that this would keep of `questions`.
+eval::ItemList file_subset_of(eval::TaskData file, size_t questions);
+
 }  // namespace muster::host

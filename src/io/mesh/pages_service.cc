@@ -11,7 +11,7 @@ namespace muster::io {
 namespace {
 
 // How often an idle writer checks whether a sweep is due.
-constexpr std::chrono::seconds kSweepPollInterval{600};
+constexpr std::chrono::seconds kSweepPollInterval{60};
 
 }  // namespace
 

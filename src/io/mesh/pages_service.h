@@ -18,7 +18,7 @@ namespace muster::io {
 class PagesService final : public pb::Pages::CallbackService {
  public:
   static constexpr size_t kMaxCalls = 64, kMaxCallsOfOne = 16;
-  static constexpr std::chrono::seconds kSweepInterval{3600};
+  static constexpr std::chrono::seconds kSweepInterval{300};
 
   // `lines` and `store` outlive the object, which outlives the gRPC server. `secure`: callers have
   // certificates.

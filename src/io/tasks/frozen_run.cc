@@ -13,7 +13,7 @@
 #include "io/unix_time.h"
 #include "wire/pages/item_spool.h"
 #include "wire/pages/manifest.h"
-#include "wire/pages/page_upload.h"
+#include "wire/pages/page_transfer.h"
 #include "wire/pages/pages.h"
 #include "wire/pages/stored_images.h"
 #include "wire/route.h"
@@ -56,10 +56,16 @@ Status check_upload_matches(const pb::JobRequest& request, const roles::FrozenTa
 }
 
 Result<roles::FrozenTasks> read_stored_tasks(const pb::JobRow& row, PageServer& server) {
-  const wire::PageReader read = run_page_reader(row, server);
-  MUSTER_TRY(roles::FrozenTasks tasks, wire::unpack_pages(wire::manifest_of(row), read));
-  if (row.model().options().processor().empty()) return tasks;
+  wire::ReadAhead pages = run_pages(row, server);
+  const wire::PageReader read = pages.reader();
   MUSTER_TRY(const pb::Manifest manifest, wire::read_manifest(wire::manifest_of(row), read));
+  const bool takes_images = !row.model().options().processor().empty();
+  for (const pb::ManifestTask& entry : manifest.tasks()) pages.expect(entry.pages());
+  for (const pb::ManifestTask& entry : manifest.tasks()) {
+    if (takes_images) pages.expect(entry.images());
+  }
+  MUSTER_TRY(roles::FrozenTasks tasks, wire::unpack_pages(manifest, read));
+  if (!takes_images) return tasks;
   wire::ImageDownloads images;
   for (const pb::ManifestTask& entry : manifest.tasks())
     MUSTER_TRY_STATUS(images.add(entry.images(), read));
@@ -87,7 +93,7 @@ Result<roles::FrozenTasks> build_run_tasks(pb::JobRow row, eval::DataSource& dat
 
 Result<LoadedTasks> load_tasks(const pb::JobRow& row, PageServer& server, eval::DataSource& data,
                                const host::LmEvalSettings& lm_eval) {
-  LoadedTasks loaded{.began_at_ms = unix_ms_now()};
+  LoadedTasks loaded{.began_at_ms = unix_ms_now(), .is_upload = wire::route_of(row).is_upload()};
   MUSTER_TRY(loaded.tasks, wire::manifest_of(row).empty() ? build_run_tasks(row, data, lm_eval)
                                                           : read_stored_tasks(row, server));
   if (wire::manifest_of(row).empty()) host::take_subset(row.request(), loaded.tasks);
@@ -162,15 +168,9 @@ std::string sharing_key(const pb::JobRow& row, const host::LmEvalSettings& lm_ev
   return key.SerializeAsString();
 }
 
-wire::PageReader run_page_reader(const pb::JobRow& row, PageServer& server) {
-  return [&row, &server](const std::string& digest) -> Result<std::string> {
-    pb::GetPage asked;
-    asked.set_job(row.job());
-    asked.set_run(row.run());
-    asked.set_digest(digest);
-    MUSTER_TRY(pb::GetPageReply reply, retried_unless_final(server.get(asked)));
-    return std::move(*reply.mutable_packed());
-  };
+wire::ReadAhead run_pages(const pb::JobRow& row, PageServer& server) {
+  return {row,
+          [&server](const pb::GetPage& asked) { return retried_unless_final(server.get(asked)); }};
 }
 
 Status check_takes_images(const pb::ModelPin& model, const eval::ItemList& items) {

@@ -7,6 +7,7 @@
 #include "io/tasks/shared_tasks.h"
 #include "roles/role.h"
 #include "wire/pages/page_parts.h"
+#include "wire/pages/page_transfer.h"
 
 namespace muster::io {
 
@@ -14,7 +15,7 @@ namespace muster::io {
 std::string sharing_key(const pb::JobRow& row, const host::LmEvalSettings& lm_eval);
 
 // Reads a run's pages; both arguments outlive it. kTryLater: the failure is not the job's fault.
-wire::PageReader run_page_reader(const pb::JobRow& row, PageServer& server);
+wire::ReadAhead run_pages(const pb::JobRow& row, PageServer& server);
 
 // kUnsupported if an item has images and the job lacks the option `processor`. Only that option
 // keeps a job from the engines that would ignore its images.

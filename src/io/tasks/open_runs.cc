@@ -13,7 +13,9 @@ namespace muster::io {
 Result<roles::AppendedRead> OpenRuns::read(const roles::ReadAppended& command, PageServer& server) {
   const size_t first = command.earlier == nullptr ? 0 : command.earlier->size();
   MUSTER_TRY(const auto stored, items_before(command.run, first));
-  const wire::PageReader reader = run_page_reader(command.row, server);
+  wire::ReadAhead pages = run_pages(command.row, server);
+  pages.expect(command.pages);
+  const wire::PageReader reader = pages.reader();
   for (const pb::AppendedPage& ref : command.pages) {
     MUSTER_TRY(const pb::Page page, wire::read_listed_page(wire::to_page_ref(ref), reader));
     for (const pb::PageItem& item : page.items()) MUSTER_TRY_STATUS(stored->items.add(item));

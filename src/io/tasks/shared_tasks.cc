@@ -24,6 +24,7 @@ Result<std::shared_ptr<const LoadedTasks>> SharedTasks::get(
   }
   const std::lock_guard lock(mutex_);
   entry->tasks = tasks;
+  if (tasks->is_upload) return tasks;
   std::erase(recent_, earlier);
   recent_.push_back(tasks);
   if (recent_.size() > kMaxRecent) recent_.pop_front();

@@ -21,12 +21,14 @@ struct LoadedTasks {
   std::vector<eval::TaskData> tasks;
   wire::PackedJob pages;    // Empty unless they were built from data sets.
   int64_t began_at_ms = 0;  // Unix time. No data was read before it.
+  bool is_upload = false;
 };
 
 // Lets the jobs of a coordinator share their tasks. Thread-safe.
 class SharedTasks {
  public:
-  // Tasks live while a job holds them. The latest few live on, for the next job of a sweep.
+  // Tasks live while a job holds them. The latest few live on, for the next job of a sweep. Uploads
+  // do not, because a coordinator does not learn that their runs were removed.
   static constexpr size_t kMaxRecent = 2;
 
   // The tasks under `key`, if their loading began after `after_ms`. Otherwise it calls `load`.

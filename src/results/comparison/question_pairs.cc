@@ -137,7 +137,7 @@ QuestionKeys keys_of_question(const eval::Item& item, const std::vector<PromptPa
   std::string images = question.images(), text_of_row;
   uint64_t in_prompt = choices;
   for (const eval::Image& image : first.images)
-    in_prompt = joined_keys(in_prompt, key_of_text(image.digest.view()));
+    in_prompt = joined_keys(in_prompt, key_of_text(image.name().view()));
   if (row != nullptr && !images.empty()) {
     choices = joined_keys(choices, key_of_text(images));
     row = &(text_of_row = eval::replace_image_markers(*row, ""));

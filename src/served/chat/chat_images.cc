@@ -1,12 +1,11 @@
 #include "served/chat/chat_images.h"
 
 #include <algorithm>
-#include <memory>
 #include <string>
 #include <utility>
 
 #include "eval/images/data_url.h"
-#include "eval/images/image_check.h"
+#include "eval/images/image_file.h"
 #include "eval/images/markers.h"
 
 namespace muster::served {
@@ -20,7 +19,7 @@ Status add_message_images(const std::vector<eval::Image>& images, Dialect dialec
     if (end > done) parts.push_back({{"type", "text"}, {"text", text.substr(done, end - done)}});
   };
   for (const eval::ImageMarker& marker : eval::find_image_markers(text)) {
-    const auto image = std::ranges::find(images, marker.digest, &eval::Image::digest);
+    const auto image = std::ranges::find(images, marker.digest, &eval::Image::name);
     MUSTER_TRY(const std::string bytes,
                (image == images.end() ? eval::Image{marker.digest} : *image).read());
     add_text_up_to(marker.at);
@@ -53,9 +52,7 @@ void set_trivial_image_chat(eval::Request& request) {
       "iVBORw0KGgoAAAANSUhEUgAAAEAAAABACAIAAAAlC+"
       "aJAAAAS0lEQVR42u3PMQ0AAAwDoEqv9ErYvQQckD4XAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQ"
       "EBAQEBAQEBAYHLAB8+AWnmfUycAAAAAElFTkSuQmCC";
-  const BlobReader read = [] { return eval::decode_inline_image(kGreyPng); };
-  eval::Image image = read().and_then(eval::check_image).value();
-  image.reader = std::make_shared<const BlobReader>(read);
+  eval::Image image = eval::image_in_memory(eval::decode_inline_image(kGreyPng).value());
   request.context =
       R"([{"role":"user","content":")" + eval::image_marker(image.digest) + R"(Hi"}])";
   request.images = {std::move(image)};

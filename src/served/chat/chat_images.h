@@ -7,8 +7,8 @@
 
 namespace muster::served {
 
-// Replaces the markers in the messages of chat_body() by the request's images, with their bytes
-// unchanged. They become parts with data URLs. Ollama has no parts, and puts a message's images
+// Replaces the markers in the messages of chat_body() by the request's prepared images.
+// They become parts with data URLs. Ollama has no parts, and puts a message's images
 // before its text. Errors are those of Image::read().
 Status add_images(const eval::Request& request, Dialect dialect, Json& body);
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "eval/images/files_for_test.h"
+#include "eval/images/image_file.h"
 #include "io/database/jobs/page_archive.h"
 #include "io/database/schema/experiment_tables.h"
 #include "io/database/tables.h"
@@ -93,7 +94,7 @@ class AudiencesTest : public PagedRunsStage {
     EXPECT_TRUE(google::protobuf::TextFormat::MergeFromString(fields, &row));
     Answered sums = graded_sums({pb::MISS_NONE});
     sums.task.gated = is_gated;
-    sums.task.items.edit().front().requests.front().images = {eval::image_for_test(image_)};
+    sums.task.items.edit().front().requests.front().images = {eval::image_in_memory(image_)};
     row.mutable_request()->add_tasks("gsm8k");
     add_result(sums, *row.mutable_result()->add_tasks());
     row.mutable_result()->mutable_tasks(0)->set_gated(is_gated);

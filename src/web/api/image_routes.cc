@@ -3,7 +3,8 @@
 #include <utility>
 
 #include "base/hex.h"
-#include "eval/images/image_check.h"
+#include "eval/images/image_file.h"
+#include "eval/pictures/prepared_file.h"
 #include "web/api/api.h"
 #include "web/api/find_run.h"
 #include "wire/pages/pages.h"
@@ -30,7 +31,7 @@ Answer get_image(const ApiSources& sources, const Request& request, const Captur
   MUSTER_ANSWER(const Digest digest, from_hex(name).and_then(Digest::from_bytes));
   MUSTER_ANSWER(std::string bytes, wire::read_run_image(job.row, digest, read, access));
   // The server stores whatever a client uploads, and a browser must get nothing but an image.
-  MUSTER_ANSWER_DONE(eval::check_image(bytes));
+  MUSTER_ANSWER_DONE(eval::count_pixels(bytes));
   Reply reply{.type = std::string(eval::image_type_of(bytes))};
   reply.body = std::make_shared<const std::string>(std::move(bytes));
   set_tag(request, job.row, reply);

@@ -11,7 +11,7 @@
 #include "eval/generation_kwargs.h"
 #include "eval/generation_settings.h"
 #include "eval/images/data_url.h"
-#include "eval/images/image_check.h"
+#include "eval/images/image_file.h"
 #include "wire/json_fields.h"
 #include "wire/pages/item_requests.h"
 #include "wire/pages/stored_images.h"
@@ -103,27 +103,36 @@ Status read_asked_rolling(const Json& json, pb::Request& out) {
   return {};
 }
 
-// Takes each checked image with its file.
-using ImageKeeper = std::function<Status(eval::Image image, std::string bytes)>;
+// Prepares the images of one line.
+struct LineImages {
+  eval::ImagePreparer& preparer;
+  std::vector<eval::Image> prepared{};
+};
 
-Status read_asked_images(const Json& urls, const ImageKeeper& keep, pb::Request& out) {
+Status read_asked_images(const Json& urls, LineImages& line, pb::Request& out) {
   const auto is_data_url = [](const Json& url) {
     return url.is_string() && url.get_ref<const std::string&>().starts_with("data:");
   };
   if (urls.is_null()) return {};
   if (!urls.is_array() || !std::all_of(urls.begin(), urls.end(), is_data_url))
     return fail(Code::kDataLoss, "images must be a list of data URLs");
+  std::vector<eval::Image> images;
+  const auto label = [](ptrdiff_t index) { return "image " + std::to_string(index + 1); };
   for (const Json& url : urls) {
     auto bytes = eval::decode_inline_image(url.get_ref<const std::string&>());
-    const auto image = bytes.and_then(eval::check_image);
-    if (!image) return fail(image.error().in("image " + std::to_string(out.images_size() + 1)));
-    *out.add_images() = to_message(*image);
-    MUSTER_TRY_STATUS(keep(*image, *std::move(bytes)));
+    if (!bytes) return fail(bytes.error().in(label(std::ssize(images))));
+    images.push_back(eval::image_in_memory(*std::move(bytes)));
   }
+  const eval::ImagePreparer::Prompt prompt{&images, out.context().size()};
+  MUSTER_TRY_STATUS(line.preparer.prepare({&prompt, 1}, [&](size_t, const eval::Image* image) {
+    return image == nullptr ? "images" : label(image - images.data());
+  }));
+  for (const eval::Image& image : images) *out.add_images() = to_message(image);
+  line.prepared = std::move(images);
   return {};
 }
 
-Status read_asked_generate(const Json& json, const ImageKeeper& keep, pb::Request& out) {
+Status read_asked_generate(const Json& json, LineImages& images, pb::Request& out) {
   std::vector<std::string_view> keys = {
       "kind",   "context",         "until",           "max_tokens", "do_sample", "seed",
       "repeat", "suppress_tokens", "think_end_token", "end_tokens", "images"};
@@ -139,15 +148,15 @@ Status read_asked_generate(const Json& json, const ImageKeeper& keep, pb::Reques
   MUSTER_TRY(*out.mutable_context(), get_string(json, "context"));
   MUSTER_TRY(const eval::Generation generation, read_asked_generation(json));
   *out.mutable_generation() = to_message(generation);
-  return read_asked_images(get_or_null(json, "images"), keep, out);
+  return read_asked_images(get_or_null(json, "images"), images, out);
 }
 
-Status read_asked_request(const Json& json, std::optional<std::string>& context,
-                          const ImageKeeper& keep, pb::Request& out) {
+Status read_asked_request(const Json& json, std::optional<std::string>& context, LineImages& images,
+                          pb::Request& out) {
   const std::string kind = get_string(json, "kind").value_or("");
   if (kind == "loglikelihood") return read_asked_loglikelihood(json, context, out);
   if (kind == "loglikelihood_rolling") return read_asked_rolling(json, out);
-  if (kind == "generate_until") return read_asked_generate(json, keep, out);
+  if (kind == "generate_until") return read_asked_generate(json, images, out);
   return fail(Code::kDataLoss,
               "kind must be loglikelihood, loglikelihood_rolling or generate_until");
 }
@@ -176,7 +185,7 @@ Status read_asked_display(const Json& json, bool is_streamed, pb::PageItem& item
 
 // The item stays in its packed form until it is checked, because unpacking copies contexts.
 Result<pb::PageItem> read_asked_item(const Json& json, int64_t doc_id, bool is_streamed,
-                                     const ImageKeeper& keep) {
+                                     LineImages& images) {
   pb::PageItem item;
   item.set_doc_id(doc_id);
   MUSTER_TRY(const auto target, get_optional(json, "target", get_string));
@@ -186,11 +195,12 @@ Result<pb::PageItem> read_asked_item(const Json& json, int64_t doc_id, bool is_s
   if (!requests.is_array()) return fail(Code::kDataLoss, "requests must be a list");
   std::optional<std::string> context;
   for (const Json& request : requests) {
-    if (const Status read = read_asked_request(request, context, keep, *item.add_requests());
+    if (const Status read = read_asked_request(request, context, images, *item.add_requests());
         !read) {
       return fail(read.error().in("request " + std::to_string(item.requests_size())));
     }
   }
+  set_original_images(images.prepared, item);
   MUSTER_TRY_STATUS(read_asked_display(json, is_streamed, item));
   MUSTER_TRY_STATUS(check_page_item(item));
   return item;
@@ -217,6 +227,16 @@ bool is_blank_line(std::string_view line) {
   return line.find_first_not_of(" \t\r") == std::string_view::npos;
 }
 
+const Json& urls_of_images(const Json& line) {
+  const Json& requests = get_or_null(line, "requests");
+  return get_or_null(requests.is_array() && !requests.empty() ? requests.front() : requests,
+                     "images");
+}
+
+Result<BlobReader> keep_in_memory(std::string bytes) {
+  return [held = std::move(bytes)] { return Result<std::string>(held); };
+}
+
 // Fills in the keys of `out` as far as they are valid.
 Result<pb::PageItem> read_streamed_item(std::string_view line, StreamedItem& out) {
   if (line.size() > AskedItemsReader::kMaxLineBytes) return fail(Code::kDataLoss, line_too_long());
@@ -232,13 +252,11 @@ Result<pb::PageItem> read_streamed_item(std::string_view line, StreamedItem& out
   if (parent && *parent >= out.index)
     return fail(Code::kDataLoss, "parent must be the index of an earlier line");
   out.parent = parent;
-  const auto keep = [&out](eval::Image image, std::string bytes) {
-    image.reader = std::make_shared<const BlobReader>(
-        [held = std::move(bytes)] { return Result<std::string>(held); });
-    out.images.emplace(image.digest, std::move(image));
-    return Status();
-  };
-  return read_asked_item(json, out.doc_id, /*is_streamed=*/true, keep);
+  eval::ImagePreparer preparer(keep_in_memory);
+  LineImages images{preparer};
+  auto item = read_asked_item(json, out.doc_id, /*is_streamed=*/true, images);
+  out.images.insert(images.prepared.begin(), images.prepared.end());
+  return item;
 }
 
 }  // namespace
@@ -305,14 +323,20 @@ Status AskedItemsReader::add_item(std::string_view line) {
   MUSTER_TRY(const std::string name, get_string(json, "task"));
   MUSTER_TRY_STATUS(check_task_name(name));
   MUSTER_TRY(const int64_t doc_id, get_unsigned<int64_t>(json, "doc_id"));
-  const auto keep = [this](eval::Image image, const std::string& bytes) -> Status {
-    if (images_.contains(image.digest)) return {};
+  // The lines of one image usually follow each other. Only such a series stays in memory.
+  if (const Json& urls = urls_of_images(json); !preparer_ || urls != last_urls_) {
+    preparer_.emplace(keep_in_memory);
+    last_urls_ = urls;
+  }
+  LineImages images{*preparer_};
+  MUSTER_TRY(pb::PageItem packed, read_asked_item(json, doc_id, /*is_streamed=*/false, images));
+  for (eval::Image& image : images.prepared) {
+    if (images_.contains(image.digest)) continue;
+    MUSTER_TRY(const std::string bytes, image.read());
     MUSTER_TRY(BlobReader reader, image_file_.add(bytes));
     image.reader = std::make_shared<const BlobReader>(std::move(reader));
     images_.emplace(image.digest, std::move(image));
-    return {};
-  };
-  MUSTER_TRY(pb::PageItem packed, read_asked_item(json, doc_id, /*is_streamed=*/false, keep));
+  }
   MUSTER_TRY_STATUS(size_.add(packed));
   const auto [entry, is_new] = task_indices_.try_emplace(name, asked_.tasks.size());
   if (task_indices_.size() > kMaxJobTasks) {

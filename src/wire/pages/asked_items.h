@@ -4,11 +4,14 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/json.h"
 #include "base/result.h"
+#include "eval/pictures/image_preparer.h"
 #include "eval/task_data.h"
 #include "wire/pages/item_spool.h"
 #include "wire/pages/page_item.h"
@@ -45,6 +48,8 @@ class AskedItemsReader {
   ItemSpool spool_;
   BlobFile image_file_;
   eval::ImageMap images_;
+  std::optional<eval::ImagePreparer> preparer_;
+  Json last_urls_;  // The images that it has prepared.
   AskedItems asked_;
 };
 
@@ -55,9 +60,9 @@ struct StreamedItem {
   size_t index = 0;  // Among the lines that are not empty.
   std::string task;
   int64_t doc_id = 0;
-  std::optional<size_t> parent;  // Below `index`.
-  Result<pb::PageItem> item;     // It has passed check_page_item(), and has no parent.
-  eval::ImageMap images{};       // Those of `item`, in memory.
+  std::optional<size_t> parent;    // Below `index`.
+  Result<pb::PageItem> item;       // It has passed check_page_item(), and has no parent.
+  std::set<eval::Image> images{};  // Those of `item`, prepared and in memory.
 };
 
 // Reads that input piece by piece. An invalid line does not affect the others.

@@ -154,10 +154,18 @@ Status check_task_name(std::string_view name) {
                      std::to_string(kMaxTaskNameBytes) + " bytes and no control characters");
 }
 
+void set_original_images(const std::vector<eval::Image>& images, pb::PageItem& item) {
+  const auto is_changed = [](const eval::Image& image) { return image.original.has_value(); };
+  if (std::ranges::none_of(images, is_changed)) return;
+  for (const eval::Image& image : images)
+    item.add_original_images(std::string(image.name().view()));
+}
+
 pb::PageItem to_page_item(const eval::Item& item) {
   pb::PageItem out;
   out.set_doc_id(item.doc_id);
   pack_requests(item.requests, *out.mutable_requests());
+  if (!item.requests.empty()) set_original_images(item.requests.front().images, out);
   out.mutable_lengths()->Add(item.lengths.begin(), item.lengths.end());
   out.set_gold(item.gold);
   if (!item.doc.is_null())
@@ -202,6 +210,15 @@ Result<eval::Item> from_page_item(const pb::PageItem& item) {
                  .bytes = item.bytes(),
                  .examples_bytes = item.examples_bytes()};
   if (item.has_parent()) out.parent = item.parent();
+  if (!item.original_images().empty()) {
+    if (out.requests.empty() || std::ssize(out.requests[0].images) != item.original_images_size())
+      return fail(Code::kDataLoss, "it names more or fewer original files than it has images");
+    auto original = item.original_images().begin();
+    for (eval::Image& image : out.requests[0].images) {
+      MUSTER_TRY(const Digest name, Digest::from_bytes(*original++));
+      if (name != image.digest) image.original = name;
+    }
+  }
   if (!item.messages().empty()) {
     MUSTER_TRY(out.messages, parse_json(item.messages(), kMaxStoredItemBytes));
   }

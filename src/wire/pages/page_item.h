@@ -16,6 +16,8 @@ Status check_task_name(std::string_view name);
 
 // An item as a page holds it. Call check_page_item() before the result is serialized.
 pb::PageItem to_page_item(const eval::Item& item);
+// The part of it that fills PageItem.original_images.
+void set_original_images(const std::vector<eval::Image>& images, pb::PageItem& item);
 
 // Whether the pool can run the item: its requests are of one known kind, valid UTF-8 and within
 // every limit. kUnsupported names the fault.

@@ -68,6 +68,7 @@ Result<pb::StoredImage> PageWriter::add(const eval::Image& image) {
   };
   pb::StoredImage stored;
   stored.set_digest(std::string(image.digest.view()));
+  if (image.original) stored.set_original(std::string(image.original->view()));
   for (size_t at = 0; at < image.size; at += kMostPageBytes) {
     PackedPage page{.digest = stored.digest(), .packed = {}};
     if (image.size > kMostPageBytes) {
@@ -123,7 +124,8 @@ bool is_valid_image(const pb::StoredImage& image) {
   const auto is_digest = [](const std::string& part) {
     return Digest::from_bytes(part).has_value();
   };
-  return is_digest(image.digest()) && std::ranges::all_of(parts_of(image), is_digest) &&
+  return is_digest(image.digest()) && (image.original().empty() || is_digest(image.original())) &&
+         std::ranges::all_of(parts_of(image), is_digest) &&
          std::cmp_less_equal(image.parts_size(), eval::kMaxImageBytes / kMostPageBytes);
 }
 

@@ -77,7 +77,7 @@ class JobPacker {
     MUSTER_TRY_STATUS(admit_page_item(packed, samples_of(entry), size_));
     MUSTER_TRY_STATUS(eval::check_item(scoring, item));
     for (const eval::Image& image : item.requests.front().images) {
-      if (!listed_images_.insert(image.digest).second) continue;
+      if (!listed_images_.insert(image).second) continue;
       MUSTER_TRY_STATUS(check_total_image_bytes(image_bytes_ += image.size));
       MUSTER_TRY(*entry.add_images(), pages_.add(image));
     }
@@ -102,7 +102,7 @@ class JobPacker {
   size_t page_bytes_ = 0;
   JobSize size_;
   PageWriter pages_;
-  std::set<Digest> listed_images_;  // Of the current task.
+  std::set<eval::Image> listed_images_;  // Of the current task.
   size_t image_bytes_ = 0;
 };
 
@@ -222,6 +222,11 @@ Result<PackedJob> pack_open_job(const std::string& task, const std::string& id) 
 Result<std::vector<eval::TaskData>> unpack_pages(const std::string& manifest,
                                                  const PageReader& read, const std::string& only) {
   MUSTER_TRY(const pb::Manifest listed, read_manifest(manifest, read));
+  return unpack_pages(listed, read, only);
+}
+
+Result<std::vector<eval::TaskData>> unpack_pages(const pb::Manifest& listed, const PageReader& read,
+                                                 const std::string& only) {
   JobUnpacker job(read);
   for (const pb::ManifestTask& entry : listed.tasks()) {
     MUSTER_TRY_STATUS(job.add(entry, 0, only.empty() || only == entry.task() ? SIZE_MAX : 0));

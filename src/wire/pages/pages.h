@@ -24,6 +24,9 @@ Result<PackedJob> pack_open_job(const std::string& task, const std::string& id);
 Result<std::vector<eval::TaskData>> unpack_pages(const std::string& manifest,
                                                  const PageReader& read,
                                                  const std::string& only = "");
+// The same for the result of read_manifest().
+Result<std::vector<eval::TaskData>> unpack_pages(const pb::Manifest& listed, const PageReader& read,
+                                                 const std::string& only = "");
 
 // One task with only its items from `from` up to, but not including, `to`. It reads only the pages
 // that hold them. kNotFound if the manifest has no such task.

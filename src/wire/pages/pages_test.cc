@@ -5,12 +5,13 @@
 #include <gtest/gtest.h>
 
 #include <map>
+#include <set>
 
 #include "base/digest.h"
 #include "wire/pages/asked_items.h"
 #include "wire/pages/compression.h"
 #include "wire/pages/manifest.h"
-#include "wire/pages/page_upload.h"
+#include "wire/pages/page_transfer.h"
 #include "wire/results/report.h"
 
 namespace muster::wire {
@@ -289,22 +290,74 @@ TEST(Pages, OneOfManyTasksIsReadFromItsOwnSection) {
   EXPECT_TRUE(all[1].config == tasks[1].config);
 }
 
-TEST(Pages, AnUploadSendsOnlyWhatIsMissing) {
-  PackedJob job;
-  for (int i = 0; i < 150; ++i) job.pages.push_back({std::to_string(i), "bytes"});
-  std::vector<std::string> sent;
-  const auto missing = [](const pb::MissingPages& asked) -> Result<pb::MissingPagesReply> {
+// A server that keeps pages of 3,000 bytes, and counts the calls that store or read them.
+struct CountingServer {
+  Result<pb::MissingPagesReply> missing(const pb::MissingPages& asked) const {
     pb::MissingPagesReply reply;
     for (const std::string& digest : asked.digests()) {
-      if (digest == "0" || digest == "64" || digest == "149") reply.add_digests(digest);
+      if (!stored.contains(digest)) reply.add_digests(digest);
     }
     return reply;
-  };
-  ASSERT_TRUE(upload_pages(job, missing, [&](const pb::PutPage& page) -> Result<pb::PutPageReply> {
-    sent.push_back(page.digest());
+  }
+  Result<pb::PutPageReply> put(const pb::PutPage& asked) {
+    EXPECT_LT(asked.ByteSizeLong(), kMostPageBytes + 4096);
+    if (calls++ == 0) stored.erase(removed_meanwhile);
+    sent.push_back(asked.digest());
+    for (const pb::PutPage::Further& page : asked.further()) sent.push_back(page.digest());
+    stored.insert(sent.begin(), sent.end());
     return pb::PutPageReply();
-  }));
-  EXPECT_THAT(sent, ElementsAre("0", "64", "149"));
+  }
+  Status upload(size_t pages) {
+    const std::string bytes(3000, 'x');
+    PackedJob job;
+    for (size_t i = 0; i < pages; ++i) job.pages.push_back({std::to_string(i), bytes});
+    return upload_pages(job, std::bind_front(&CountingServer::missing, this),
+                        std::bind_front(&CountingServer::put, this));
+  }
+
+  std::set<std::string> stored;
+  std::string removed_meanwhile;
+  std::vector<std::string> sent;
+  int calls = 0;
+};
+
+TEST(Pages, AnUploadSendsOnlyWhatIsMissingAndManyPagesPerCall) {
+  CountingServer server;
+  ASSERT_TRUE(server.upload(300));
+  EXPECT_EQ(server.calls, 2);
+  EXPECT_EQ(server.sent.size(), 300U);
+  server.sent.clear();
+  for (const char* digest : {"0", "64", "149"}) server.stored.erase(digest);
+  ASSERT_TRUE(server.upload(300));
+  EXPECT_THAT(server.sent, ElementsAre("0", "64", "149"));
+}
+
+TEST(Pages, APageThatIsRemovedDuringAnUploadIsSentAgain) {
+  CountingServer server{.stored = {"0", "1"}, .removed_meanwhile = "1"};
+  ASSERT_TRUE(server.upload(3));
+  EXPECT_THAT(server.sent, ElementsAre("2", "1"));
+}
+
+TEST(Pages, ExpectedPagesAreReadManyPerCallInAnyOrder) {
+  std::vector<pb::PageRef> refs(300);
+  for (size_t i = 0; i < refs.size(); ++i) refs[i].set_digest(std::to_string(i));
+  int calls = 0;
+  ReadAhead pages({}, [&](const pb::GetPage& asked) -> Result<pb::GetPageReply> {
+    ++calls;
+    pb::GetPageReply reply;
+    reply.set_packed("page " + asked.digest());
+    for (int i = 0; i < std::min(asked.further_size(), 99); ++i)
+      reply.add_further("page " + asked.further(i));
+    return reply;
+  });
+  pages.expect(refs);
+  for (size_t i = 0; i < refs.size(); ++i) {
+    const std::string& digest = refs[(i + 100) % refs.size()].digest();
+    EXPECT_EQ(pages.read(digest), "page " + digest);
+  }
+  EXPECT_EQ(calls, 3);
+  for (const std::string digest : {"7", "unexpected"})
+    EXPECT_EQ(pages.read(digest), "page " + digest);
 }
 
 Result<AskedItems> read_asked(std::string_view text, size_t piece_bytes = 7) {

@@ -9,6 +9,10 @@
 namespace muster::wire {
 namespace {
 
+const std::string& name_of(const pb::StoredImage& image) {
+  return image.original().empty() ? image.digest() : image.original();
+}
+
 Result<std::string> read_stored_image(const pb::StoredImage& image, const PageReader& read) {
   const Error malformed{Code::kDataLoss, "the image " + to_hex(image.digest()) + " is malformed"};
   if (!is_valid_image(image)) return fail(malformed);
@@ -36,14 +40,14 @@ Result<std::string> read_run_image(const pb::JobRow& run, const Digest& digest,
   if (manifest_of(run).empty() || access == TextAccess::kNone) return fail(unknown);
   for (const pb::AppendedPage& page : run.appended()) {
     for (const pb::StoredImage& image : page.images()) {
-      if (image.digest() == digest.view()) return read_stored_image(image, read);
+      if (name_of(image) == digest.view()) return read_stored_image(image, read);
     }
   }
   MUSTER_TRY(const pb::Manifest manifest, read_manifest(manifest_of(run), read));
   for (const pb::ManifestTask& task : manifest.tasks()) {
     if (!may_read(access, task.gated())) continue;
     for (const pb::StoredImage& image : task.images()) {
-      if (image.digest() == digest.view()) return read_stored_image(image, read);
+      if (name_of(image) == digest.view()) return read_stored_image(image, read);
     }
   }
   return fail(unknown);
@@ -68,15 +72,41 @@ Status ImageDownloads::add(const google::protobuf::RepeatedPtrField<pb::StoredIm
                            const PageReader& read) {
   for (const pb::StoredImage& stored : listed) {
     MUSTER_TRY(const Digest digest, Digest::from_bytes(stored.digest()));
-    if (images_.contains(digest)) continue;
-    MUSTER_TRY(const std::string bytes, read_stored_image(stored, read));
-    MUSTER_TRY_STATUS(check_total_image_bytes(bytes_ + bytes.size()));
-    MUSTER_TRY(BlobReader reader, file_.add(bytes));
-    bytes_ += bytes.size();
-    images_[digest] = {digest, static_cast<uint32_t>(bytes.size()),
-                       std::make_shared<const BlobReader>(std::move(reader))};
+    MUSTER_TRY(const Digest name, Digest::from_bytes(name_of(stored)));
+    if (!images_.contains(digest)) {
+      MUSTER_TRY(const std::string bytes, read_stored_image(stored, read));
+      MUSTER_TRY_STATUS(check_total_image_bytes(bytes_ + bytes.size()));
+      MUSTER_TRY(BlobReader reader, file_.add(bytes));
+      bytes_ += bytes.size();
+      images_[digest] = {digest, static_cast<uint32_t>(bytes.size()),
+                         std::make_shared<const BlobReader>(std::move(reader))};
+    }
+    digests_.emplace(name, digest);
   }
   return {};
+}
+
+eval::ImageMap ImageDownloads::by_name() const {
+  eval::ImageMap named;
+  for (const auto& [name, digest] : digests_) {
+    eval::Image& image = named[name] = images_.at(digest);
+    if (name != digest) image.original = name;
+  }
+  return named;
+}
+
+Result<ImageDownloads> download_run_images(const pb::JobRow& run, const PageGetter& get) {
+  ImageDownloads images;
+  if (manifest_of(run).empty()) return images;
+  ReadAhead pages(run, get);
+  MUSTER_TRY(const pb::Manifest manifest, read_manifest(manifest_of(run), pages.reader()));
+  for (const pb::ManifestTask& task : manifest.tasks()) pages.expect(task.images());
+  for (const pb::AppendedPage& page : run.appended()) pages.expect(page.images());
+  for (const pb::ManifestTask& task : manifest.tasks())
+    MUSTER_TRY_STATUS(images.add(task.images(), pages.reader()));
+  for (const pb::AppendedPage& page : run.appended())
+    MUSTER_TRY_STATUS(images.add(page.images(), pages.reader()));
+  return images;
 }
 
 // The sizes that an item states decide how many items share a grant, so they must be true.

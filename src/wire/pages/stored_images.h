@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -8,6 +9,7 @@
 #include "base/disk/blob_file.h"
 #include "eval/task_data.h"
 #include "wire/pages/page_parts.h"
+#include "wire/pages/page_transfer.h"
 #include "wire/runs/audience.h"
 
 // Reads the images of a run from its pages (docs/internals/pages.md#images).
@@ -16,8 +18,8 @@ namespace muster::wire {
 // kUnsupported if the images of one job may not have this many bytes.
 Status check_total_image_bytes(size_t bytes);
 
-// The file of one of the run's images. kNotFound if no task that `access` opens lists it. kDataLoss
-// if its pages hold another file. Other errors are those of `read`.
+// The file of the run's image with this Image::name(). kNotFound if no task that `access` opens
+// lists it. kDataLoss if its pages hold another file. Other errors are those of `read`.
 Result<std::string> read_run_image(const pb::JobRow& run, const Digest& digest,
                                    const PageReader& read, TextAccess access);
 
@@ -25,7 +27,7 @@ Result<std::string> read_run_image(const pb::JobRow& run, const Digest& digest,
 eval::ItemList attach_images(const eval::ItemList& items,
                              std::shared_ptr<const eval::ImageMap> images);
 
-// Copies images from pages to a temporary file, from which a coordinator fills its grants.
+// Copies images from pages to a temporary file, for a coordinator's grants or for a judge.
 class ImageDownloads {
  public:
   // Errors are those of read_run_image() and BlobFile.
@@ -33,11 +35,16 @@ class ImageDownloads {
              const PageReader& read);
   // The list with readers. kDataLoss if an item has an image that was not added.
   [[nodiscard]] Result<eval::ItemList> attach_to(const eval::ItemList& items) const;
+  [[nodiscard]] eval::ImageMap by_name() const;
 
  private:
   BlobFile file_;
   eval::ImageMap images_;
+  std::map<Digest, Digest> digests_;  // By Image::name().
   size_t bytes_ = 0;
 };
+
+// All images of the run.
+Result<ImageDownloads> download_run_images(const pb::JobRow& run, const PageGetter& get);
 
 }  // namespace muster::wire

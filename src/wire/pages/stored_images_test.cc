@@ -6,6 +6,8 @@
 #include <set>
 
 #include "eval/images/files_for_test.h"
+#include "eval/images/image_file.h"
+#include "wire/pages/item_requests.h"
 #include "wire/pages/manifest.h"
 #include "wire/pages/pages.h"
 
@@ -45,7 +47,7 @@ class StoredImages : public testing::Test {
 };
 
 TEST_F(StoredImages, AreListedAndReadOnlyOnDemand) {
-  store({eval::image_for_test(small), eval::image_for_test(large), eval::image_for_test(small)});
+  store({eval::image_in_memory(small), eval::image_in_memory(large), eval::image_in_memory(small)});
   EXPECT_EQ(pages.size(), 6U);
   EXPECT_EQ(list_run_pages(run, read)->size(), pages.size());
   EXPECT_FALSE(unpack_pages(manifest_of(run), read)->front().items[1].requests[0].images[0].read());
@@ -54,18 +56,31 @@ TEST_F(StoredImages, AreListedAndReadOnlyOnDemand) {
   EXPECT_EQ(read_run_image(run, sha256(small), read, TextAccess::kAll), small);
 }
 
+TEST_F(StoredImages, KeepTheNamesOfTheirOriginalsButNotForWorkers) {
+  eval::Image first = eval::image_in_memory(small), second = first;
+  first.original = sha256("with a position");
+  second.original = sha256("with another");
+  store({first, second});
+  const eval::Item item = downloaded().value()[1];
+  EXPECT_EQ(item.requests[0].images[0], second);
+  EXPECT_EQ(to_message(item.requests[0].images[0]).SerializeAsString(),
+            to_message(eval::image_in_memory(small)).SerializeAsString());
+  for (const eval::Image& image : {first, second})
+    EXPECT_EQ(read_run_image(run, image.name(), read, TextAccess::kAll), small);
+}
+
 // The owner's other runs may have stored that page.
 TEST_F(StoredImages, OnlyListedOnesAreRead) {
-  store({eval::image_for_test(small)});
-  store({eval::image_for_test(large)});
+  store({eval::image_in_memory(small)});
+  store({eval::image_in_memory(large)});
   EXPECT_EQ(read_run_image(run, sha256(small), read, TextAccess::kAll).error().code,
             Code::kNotFound);
 }
 
 TEST_F(StoredImages, AnItemCannotUnderstateASize) {
-  eval::Image understated = eval::image_for_test(small);
+  eval::Image understated = eval::image_in_memory(small);
   understated.size = 1;
-  store({eval::image_for_test(small), understated});
+  store({eval::image_in_memory(small), understated});
   EXPECT_EQ(downloaded().error().code, Code::kDataLoss);
 }
 

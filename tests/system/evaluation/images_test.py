@@ -3,19 +3,21 @@
 
 import hashlib
 import json
+import sqlite3
 import subprocess
 import unittest
 import urllib.error
 import urllib.request
+import zlib
 from pathlib import Path
 
 from tests.support.chat_pool import LM_EVAL_PYTHON
-from tests.support.pictures import data_url, png, png_of
+from tests.support.pictures import data_url, png, png_of, with_metadata
 from tests.support.programs import ENGINE, NEOX, ROOT, WITH_LM_EVAL, WITH_TRANSFORMERS
 from tests.support.test_cases import PagesTest
 
 # The second needs a grant in fragments, and the third exceeds an envelope.
-FILES = [png(1), png(2, side=320), png(3, side=700), png(4)]
+FILES = [with_metadata(png(1), "a secret"), png(2, side=320), with_metadata(png(3, side=700), "a secret"), png(4)]
 QUESTIONS = ["Which colour?", "How many?", "Where?"]
 TOKENS = 6
 # Writes the model, and prints what transformers generates for each image and question.
@@ -81,6 +83,7 @@ class Images(PagesTest):
         self.replaces_one_image(rows)
         self.streams(prompts, texts)
         self.refuses_printed_requests()
+        self.is_judged_with_its_images(job)
         for worker in workers:
             self.assertEqual(worker.count("the engine .*(exited|killed)"), 0)
         with self.assertRaises(urllib.error.HTTPError) as refused:
@@ -96,6 +99,15 @@ class Images(PagesTest):
         self.assertEqual(done["results"]["results"]["own"]["exact_match,none"], 1)
         self.assertEqual(done["results"]["muster"]["reused"]["own"], 6)
 
+    def is_judged_with_its_images(self, job):
+        words = ("score", job, "--rubric", "It fits the picture.", "--judge_args", "max_gen_toks=1", "--scorer")
+        self.assertRegex(self.succeed(*words, f"judge:{NEOX}", code=78).stderr, "judge.*cannot read images")
+        self.assertIn("can read the prompts, images", self.succeed(*words, f"judge:{self.model}").stderr)
+        with sqlite3.connect(next(Path(self.server.state).glob("*.db"))) as database:
+            pages = [zlib.decompress(data) for (data,) in database.execute("SELECT data FROM pages")]
+        self.assertIn(png(1), pages)
+        self.assertEqual([page[:20] for page in pages if b"a secret" in page], [])
+
     def refuses_printed_requests(self):
         lines = self.out("requests", self.path("own.jsonl"), "--llm_name", self.model, "--apply_chat_template")
         self.assertEqual(json.loads(lines.splitlines()[0])["images"], [hashlib.sha256(FILES[1]).hexdigest()])
@@ -104,7 +116,7 @@ class Images(PagesTest):
         self.assert_fails(subprocess.run(words, capture_output=True, text=True, check=False), 78, "has images")
 
     def streams(self, prompts, texts):
-        """An image that only a decoder can refuse fails alone."""
+        """A bad image fails alone."""
         files = [FILES[2], png_of(16, 16, b"no pixels"), FILES[0], FILES[2], FILES[0][:-9]]
         request = {"kind": "generate_until", "context": prompts[1], "max_tokens": TOKENS - 1}
         lines = [{"task": "t", "doc_id": 0, "requests": [request | {"images": [data_url(file)]}]} for file in files]
@@ -113,7 +125,7 @@ class Images(PagesTest):
                      .splitlines())
         ends = {one["index"]: one.get("code") or one["responses"][0]["text"] for one in events if "index" in one}
         cut = [text[: TOKENS - 1] for text in texts]
-        self.assertEqual(ends, {0: cut[7], 1: "impossible", 2: cut[1], 3: cut[7], 4: "invalid"})
+        self.assertEqual(ends, {0: cut[7], 1: "invalid", 2: cut[1], 3: cut[7], 4: "invalid"})
         Path(path).write_text(json.dumps(lines[2]))
         self.assertEqual(json.loads(self.out("ask", "--llm_name", self.model, path))["responses"][0]["text"], cut[1])
 

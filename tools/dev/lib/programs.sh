@@ -5,7 +5,8 @@ source tools/dev/lib/llama.sh
 # What the programs are compiled against. Highway (libhwy-dev) is used as headers only.
 LIBRARIES=(libgrpc++-dev libprotobuf-dev protobuf-compiler-grpc libsoci-dev libboost-dev libsqlite3-dev libpq-dev
   libonig-dev libutf8proc-dev nlohmann-json3-dev libcli11-dev libspdlog-dev libmimalloc-dev libexpected-dev libhwy-dev
-  libcurl4-openssl-dev prometheus-cpp-dev libsodium-dev libssl-dev zlib1g-dev libtomlplusplus-dev)
+  libcurl4-openssl-dev prometheus-cpp-dev libsodium-dev libssl-dev zlib1g-dev libtomlplusplus-dev
+  libexif-dev libjpeg-dev libpng-dev libwebp-dev)
 PROGRAM_PACKAGES=(g++ cmake ninja-build pkg-config protobuf-compiler "${LIBRARIES[@]}" ca-certificates python3 python3-venv python3-pip)
 # The release preset configures the tests even if they are not built.
 RELEASE_PACKAGES=(ccache mold libgtest-dev libgmock-dev)

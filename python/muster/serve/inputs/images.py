@@ -1,4 +1,4 @@
-"""Reads the image parts of messages. Nothing is fetched or decoded here; `muster ask` checks the files."""
+"""Reads the image parts of messages. Nothing is fetched or decoded here; `muster ask` prepares the files."""
 
 import base64
 import hashlib
@@ -13,7 +13,7 @@ from muster.serve.inputs.settings import Json
 PLACE = re.compile("\ud800[0-9a-f]{64}")
 
 _DATA_URL = re.compile(r"data:[^,]{0,200};base64,", re.IGNORECASE)
-_SIGNATURES = {"image/png": b"\x89PNG\r\n\x1a\n", "image/jpeg": b"\xff\xd8\xff"}
+_SIGNATURES = {"image/png": rb"\x89PNG\r\n\x1a\n", "image/jpeg": rb"\xff\xd8\xff", "image/webp": rb"(?s)RIFF....WEBP"}
 _WORD_JOINER = "\u2060"
 
 
@@ -36,9 +36,9 @@ def read_image(part: Json, path: str) -> Image:
         data = base64.b64decode("".join(url[head.end() :].split()), validate=True)
     except ValueError:
         raise ApiError(f"'{where}' is not valid base64", where) from None
-    kind = next((kind for kind, signature in _SIGNATURES.items() if data.startswith(signature)), None)
+    kind = next((kind for kind, signature in _SIGNATURES.items() if re.match(signature, data)), None)
     if not kind:
-        raise ApiError(f"'{where}' is neither a PNG nor a JPEG file; convert the image", where)
+        raise ApiError(f"'{where}' is not a PNG, JPEG or WebP file; convert the image", where)
     return Image(hashlib.sha256(data).hexdigest(), f"data:{kind};base64,{base64.b64encode(data).decode()}")
 
 

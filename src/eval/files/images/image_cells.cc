@@ -11,7 +11,7 @@
 #include "eval/files/conversation.h"
 #include "eval/files/messages.h"
 #include "eval/images/data_url.h"
-#include "eval/images/image_check.h"
+#include "eval/images/image_file.h"
 #include "eval/images/markers.h"
 #include "eval/text.h"
 #include "eval/values/lists.h"
@@ -105,13 +105,10 @@ Result<Image> load_image(const ImageReference& reference, bool is_confined, Imag
   MUSTER_TRY(
       const std::string bytes,
       reader ? reader() : decode_inline_image(reference.value.get_ref<const std::string&>()));
-  MUSTER_TRY(Image image, check_image(bytes));
-  if (sources.images.contains(image.digest)) return image;
-  if (!reader) {
-    MUSTER_TRY(reader, sources.decoded.add(bytes));
-  }
-  image.reader = std::make_shared<const BlobReader>(std::move(reader));
-  return image;
+  const Image image = image_of(bytes, reader);
+  if (reader || sources.images.contains(image.digest)) return image;
+  MUSTER_TRY(reader, sources.decoded.add(bytes));
+  return Image{image.digest, image.size, std::make_shared<const BlobReader>(std::move(reader))};
 }
 
 }  // namespace
@@ -166,18 +163,20 @@ std::string unloaded_file_in(const Json& cell, const ImageSources& sources) {
   return "";
 }
 
-Result<std::string> load_images(const std::vector<ImageReference>& references, bool is_confined,
-                                ImageSources& sources) {
+Result<std::string> load_images(const std::vector<ImageReference>& references,
+                                const std::string& place, bool is_confined, ImageSources& sources) {
   std::string markers;
   for (const ImageReference& reference : references) {
+    const std::string label =
+        reference.name.empty() ? "image " + std::to_string(markers.size() / kImageMarkerBytes + 1)
+                               : "the image '" + printable(reference.name, 200) + "'";
     Result<Image> image = load_image(reference, is_confined, sources);
     if (!image) {
       if (image.error().code == Code::kNotFound) image.error().code = Code::kDataLoss;
-      return fail(image.error().in(
-          reference.name.empty() ? "image " + std::to_string(markers.size() / kImageMarkerBytes + 1)
-                                 : "the image '" + printable(reference.name, 200) + "'"));
+      return fail(image.error().in(label));
     }
     sources.images.emplace(image->digest, *image);
+    sources.places.try_emplace(image->digest, std::string(place).append(": ").append(label));
     markers += image_marker(image->digest);
   }
   return markers;

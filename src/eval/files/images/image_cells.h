@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -17,12 +18,13 @@ inline constexpr char kBinaryValueKey[] = "muster_binary";
 
 // Where the bytes of a file's images are.
 struct ImageSources {
-  // Reads and checks the file that a cell names. With `is_confined`, it must be below the folder of
+  // Reads the file that a cell names. With `is_confined`, it must be below the folder of
   // the benchmark file. The messages begin with "it". kNotFound or kDataLoss.
   std::function<Result<Image>(const std::string& path, bool is_confined)> open;
   BlobFile binary_values{};
-  BlobFile decoded{};  // Receives the images that cells have as text.
-  ImageMap images{};   // Receives all.
+  BlobFile decoded{};                      // Receives the images that cells have as text.
+  ImageMap images{};                       // Receives all.
+  std::map<Digest, std::string> places{};  // Receives where each is first used, for messages.
 };
 
 // One image of a cell.
@@ -50,9 +52,10 @@ bool may_be_name(const ImageReference& reference, const ImageSources& sources);
 // HTML or under an unknown key. Empty if there is none.
 std::string unloaded_file_in(const Json& cell, const ImageSources& sources);
 
-// Loads the images, and returns their markers. kDataLoss names the bad image. kDisk as in BlobFile.
-Result<std::string> load_images(const std::vector<ImageReference>& references, bool is_confined,
-                                ImageSources& sources);
+// Names the images of the cell at `place`, and returns their markers. It does not look into them.
+// kDataLoss names an image that cannot be read. kDisk as in BlobFile.
+Result<std::string> load_images(const std::vector<ImageReference>& references,
+                                const std::string& place, bool is_confined, ImageSources& sources);
 
 // The cell with null in place of each binary value.
 Json without_binary_values(Json cell);

@@ -165,8 +165,9 @@ class ImageTaker {
 
   [[nodiscard]] tl::unexpected<Error> needs_consent(const ColumnSet& columns) const {
     return bad_file("the images in " + joined_names(in_order(columns)) +
-                    " would leave this machine; to send them, pass --image_column " +
-                    joined_names(in_order(columns)) + kWithoutImages);
+                    " would leave this machine for " + settings_.use.images.receivers +
+                    "; to send them, pass --image_column " + joined_names(in_order(columns)) +
+                    kWithoutImages);
   }
 
   [[nodiscard]] Result<ColumnSet> choose(const ColumnSet& chats) const {
@@ -189,7 +190,7 @@ class ImageTaker {
                       ("--image_column " + joined_names(in_order(found))) + kWithoutImages);
     }
     if (stems.size() > 1) found = in_file;
-    if (settings_.use.images.leaves_machine) return needs_consent(found);
+    if (settings_.use.images.leaves_machine()) return needs_consent(found);
     return found;
   }
 
@@ -275,27 +276,29 @@ class ImageTaker {
   }
 
   // `change` may be called twice for a row (Table::fill_column()).
-  Status change_cells(size_t column, const std::function<Result<Json>(const Json&)>& change) {
+  Status change_cells(size_t column, const std::function<Result<Json>(const Row&)>& change) {
     Status changed;
     MUSTER_TRY_STATUS(table_.fill_column(column, [&](const Row& row) {
-      Result<Json> cell = changed ? change(row.at(column)) : Json();
+      Result<Json> cell = changed ? change(row) : Json();
       if (!cell) changed = fail(cell.error().in(table_.place(row, column)));
       return std::move(cell).value_or(Json());
     }));
     return changed;
   }
 
-  Result<std::string> load(const std::vector<ImageReference>& references, size_t column) {
-    auto markers = load_images(references, /*is_confined=*/!flagged_.contains(column), sources_);
+  Result<std::string> load(const std::vector<ImageReference>& references, const Row& row,
+                           size_t column) {
+    auto markers = load_images(references, table_.place(row, column),
+                               /*is_confined=*/!flagged_.contains(column), sources_);
     if (!markers && markers.error().code == Code::kDataLoss)
       markers.error().message += kWithoutImages;
     return markers;
   }
 
   Status replace_cells(size_t column) {
-    return change_cells(column, [&](const Json& cell) -> Result<Json> {
-      MUSTER_TRY(const auto references, image_references(cell));
-      MUSTER_TRY(std::string markers, load(references, column));
+    return change_cells(column, [&](const Row& row) -> Result<Json> {
+      MUSTER_TRY(const auto references, image_references(row.at(column)));
+      MUSTER_TRY(std::string markers, load(references, row, column));
       if (!is_among(kListNames, table_.meaning(column))) return Json(std::move(markers));
       Json choices;
       for (const ImageMarker& marker : find_image_markers(markers))
@@ -306,9 +309,9 @@ class ImageTaker {
 
   Status replace_parts(size_t column) {
     const bool is_off = settings_.use.images.is_off();
-    const bool may_open_files = !settings_.use.images.leaves_machine || flagged_.contains(column) ||
-                                in_prompt_.contains(column);
-    const auto text_of = [&](const Json& source) -> Result<std::string> {
+    const bool may_open_files = !settings_.use.images.leaves_machine() ||
+                                flagged_.contains(column) || in_prompt_.contains(column);
+    const auto text_of = [&](const Row& row, const Json& source) -> Result<std::string> {
       if (is_off) return std::string();
       table_.has_images = true;
       MUSTER_TRY(const auto references, image_references(source));
@@ -317,10 +320,12 @@ class ImageTaker {
       };
       if (!may_open_files && std::ranges::any_of(references, is_path))
         return needs_consent({column});
-      return references.empty() ? std::string(kImagePlaceholder) : load(references, column);
+      return references.empty() ? std::string(kImagePlaceholder) : load(references, row, column);
     };
-    return change_cells(column,
-                        [&](const Json& cell) { return replace_image_parts(cell, text_of); });
+    return change_cells(column, [&](const Row& row) {
+      return replace_image_parts(row.at(column),
+                                 [&](const Json& source) { return text_of(row, source); });
+    });
   }
 
   // Those that are no images of the prompts have no text, and so count as empty.

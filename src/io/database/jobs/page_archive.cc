@@ -1,6 +1,7 @@
 #include "io/database/jobs/page_archive.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <span>
 #include <vector>
@@ -17,6 +18,8 @@
 #include "io/database/jobs/page_rows.h"
 #include "io/database/jobs/recount.h"
 #include "io/database/jobs/reported_scores.h"
+#include "io/database/jobs/revise_job.h"
+#include "io/database/jobs/unused_files.h"
 #include "io/database/schema/message_text.h"
 #include "io/database/schema/open_vote_rows.h"
 #include "io/database/schema/private_jobs.h"
@@ -24,6 +27,7 @@
 #include "roles/server/permissions.h"
 #include "wire/bounds.h"
 #include "wire/job_state.h"
+#include "wire/pages/page_transfer.h"
 #include "wire/pages/pages.h"
 #include "wire/route.h"
 
@@ -32,8 +36,6 @@ namespace {
 
 // zlib adds a few bytes per 16 KiB to data that it cannot compress.
 constexpr size_t kMaxPackedPageBytes = wire::kMostPageBytes + 1024;
-// Small enough for one statement to hold SQLite's write lock only briefly.
-constexpr size_t kPagesPerStatement = 32;
 constexpr size_t kRunsPerSweepQuery = 500;
 
 using Digests = std::span<const std::string>;
@@ -53,15 +55,6 @@ Status check_digest_list(const google::protobuf::RepeatedPtrField<std::string>& 
   if (digests.size() <= most && std::all_of(digests.begin(), digests.end(), is_digest)) return {};
   return fail(Code::kInvalidArgument,
               "a call may name up to " + std::to_string(most) + " digests of 32 bytes");
-}
-
-// "('ab..', 'cd..')". Hexadecimal digits are safe in a statement.
-std::string sql_list_of(Digests digests) {
-  std::string list;
-  for (const std::string& digest : digests) {
-    list.append(list.empty() ? "('" : ", '").append(to_hex(digest)) += '\'';
-  }
-  return list + ")";
 }
 
 // `job` may be the beginning of an id. Run 0 is the latest. The row is abridged.
@@ -114,22 +107,35 @@ std::set<std::string> stored_digests(soci::session& sql, const std::string& owne
   return {rows.begin(), rows.end()};
 }
 
-// `name` is the page that is being stored; an earlier copy of it does not count.
-Status check_page_quota(soci::session& sql, const std::string& owner, const std::string& name,
-                        int64_t bytes, int64_t quota_bytes) {
-  long long used = 0;
-  sql << "SELECT CAST(COALESCE(SUM(bytes), 0) AS BIGINT) FROM pages WHERE owner = :owner",
-      soci::use(owner), soci::into(used);
-  if (used + bytes <= quota_bytes) return {};
-  long long copies = 0;
-  sql << "SELECT COUNT(*) FROM pages WHERE owner = :owner AND digest = :digest", soci::use(owner),
-      soci::use(name), soci::into(copies);
-  if (copies > 0) return {};
-  return fail(Code::kUnsupported,
-              "your uploads would take " + std::to_string(used + bytes) +
-                  " bytes on the server; the limit is " + std::to_string(quota_bytes) +
-                  ". The server deletes an upload once it has been unused for --retain days",
-              Cause::kUsageQuota);
+struct SentPage {
+  const std::string &digest, &packed;
+
+  [[nodiscard]] long long counted_bytes() const {
+    return std::max<long long>(PageArchive::kMinPageBytes, std::ssize(packed));
+  }
+};
+
+// By their digests in hexadecimal.
+Result<std::map<std::string, SentPage>> checked_pages_of(const pb::PutPage& asked) {
+  std::map<std::string, SentPage> pages;
+  size_t bytes = 0;
+  const auto add = [&](const auto& page) -> Status {
+    MUSTER_TRY(const Digest digest, Digest::from_bytes(page.digest()));
+    if ((bytes += page.packed().size()) > kMaxPackedPageBytes) {
+      return fail(Code::kDataLoss, "the call has " + std::to_string(bytes) +
+                                       " bytes of pages; the limit is " +
+                                       std::to_string(kMaxPackedPageBytes));
+    }
+    MUSTER_TRY_STATUS(wire::unpack_page(page.digest(), page.packed()));
+    pages.emplace(digest.hex(), SentPage{page.digest(), page.packed()});
+    return {};
+  };
+  if (asked.further_size() >= wire::kMaxPagesPerCall)
+    return fail(Code::kInvalidArgument,
+                "a call may store up to " + std::to_string(wire::kMaxPagesPerCall) + " pages");
+  MUSTER_TRY_STATUS(add(asked));
+  for (const pb::PutPage::Further& page : asked.further()) MUSTER_TRY_STATUS(add(page));
+  return pages;
 }
 
 Status check_reportable(const pb::Holder& caller, const pb::JobRow& row) {
@@ -180,7 +186,7 @@ PageArchive::PageArchive(const DatabaseAddress& address, Options options)
 Result<pb::MissingPagesReply> PageArchive::missing(const pb::Holder& caller,
                                                    const pb::MissingPages& asked) {
   MUSTER_TRY(const std::string owner, pages_key_of(caller));
-  MUSTER_TRY_STATUS(check_digest_list(asked.digests(), kMaxMissingDigests));
+  MUSTER_TRY_STATUS(check_digest_list(asked.digests(), wire::kMaxPagesPerCall));
   const std::vector<std::string> digests(asked.digests().begin(), asked.digests().end());
   if (digests.empty()) return pb::MissingPagesReply();
   MUSTER_TRY_STATUS(mark_pages_used(writer_, owner, digests, options_.now_ms()));
@@ -196,27 +202,49 @@ Result<pb::MissingPagesReply> PageArchive::missing(const pb::Holder& caller,
 
 Result<pb::PutPageReply> PageArchive::put(const pb::Holder& caller, const pb::PutPage& asked) {
   MUSTER_TRY(const std::string owner, pages_key_of(caller));
-  MUSTER_TRY(const Digest digest, Digest::from_bytes(asked.digest()));
-  if (asked.packed().size() > kMaxPackedPageBytes) {
-    return fail(Code::kDataLoss, "the page has " + std::to_string(asked.packed().size()) +
-                                     " bytes; the limit is " + std::to_string(kMaxPackedPageBytes));
-  }
-  MUSTER_TRY_STATUS(wire::unpack_page(asked.digest(), asked.packed()));
-  const std::string name = digest.hex();
-  const long long bytes = std::max<int64_t>(kMinPageBytes, std::ssize(asked.packed()));
+  MUSTER_TRY(const auto pages, checked_pages_of(asked));
+  std::vector<std::string> digests;
+  for (const auto& [name, page] : pages) digests.push_back(page.digest);
+  swept_owners_.erase(owner);
   const long long now = options_.now_ms();
   return writer_.write([&](soci::session& sql) -> Result<pb::PutPageReply> {
     if (!owner.empty()) {
-      MUSTER_TRY_STATUS(check_page_quota(sql, owner, name, bytes, options_.quota_bytes));
+      const std::set<std::string> stored = stored_digests(sql, owner, digests);
+      int64_t added = 0;
+      for (const auto& [name, page] : pages)
+        added += stored.contains(name) ? 0 : page.counted_bytes();
+      MUSTER_TRY_STATUS(take_quota(sql, owner, added));
     }
-    sql << "INSERT INTO pages (owner, digest, bytes, used_ms, data) VALUES (:owner, :digest, "
-           ":bytes, :used, "
-        << binary_literal(sql, asked.packed())
-        << ") ON CONFLICT (owner, digest) DO UPDATE SET used_ms = "
-           "excluded.used_ms",
-        soci::use(owner), soci::use(name), soci::use(bytes), soci::use(now);
+    for (const auto& [name, page] : pages) {
+      sql << "INSERT INTO pages (owner, digest, bytes, used_ms, data) VALUES (:owner, :digest, "
+          << page.counted_bytes() << ", " << now << ", " << binary_literal(sql, page.packed)
+          << ") ON CONFLICT (owner, digest) DO UPDATE SET used_ms = excluded.used_ms",
+          soci::use(owner), soci::use(name);
+    }
     return pb::PutPageReply();
   });
+}
+
+// It sums the owner's pages only at their first upload, and when the running total is too high.
+Status PageArchive::take_quota(soci::session& sql, const std::string& owner, int64_t bytes) {
+  if (bytes == 0) return {};
+  int64_t& counted = counted_bytes_.try_emplace(owner, options_.quota_bytes).first->second;
+  if (counted + bytes > options_.quota_bytes) {
+    long long stored = 0;
+    sql << "SELECT CAST(COALESCE(SUM(bytes), 0) AS BIGINT) FROM pages WHERE owner = :owner",
+        soci::use(owner), soci::into(stored);
+    counted = stored;
+  }
+  if (counted + bytes <= options_.quota_bytes) {
+    counted += bytes;
+    return {};
+  }
+  return fail(Code::kUnsupported,
+              "your uploads would take " + std::to_string(counted + bytes) +
+                  " bytes on the server; the limit is " + std::to_string(options_.quota_bytes) +
+                  ". 'muster rm' frees a run's upload, and the server deletes one that has been "
+                  "unused for --retain days",
+              Cause::kUsageQuota);
 }
 
 Result<pb::PutReportReply> PageArchive::report(const pb::Holder& caller,
@@ -241,6 +269,7 @@ Result<pb::PutReportReply> PageArchive::report(const pb::Holder& caller,
 
 Result<pb::GetPageReply> PageArchive::get(const pb::Holder& caller, const pb::GetPage& asked) {
   MUSTER_TRY_STATUS(Digest::from_bytes(asked.digest()));
+  MUSTER_TRY_STATUS(check_digest_list(asked.further(), wire::kMaxPagesPerCall));
   return reader_.read([&](soci::session& sql) -> Result<pb::GetPageReply> {
     MUSTER_TRY(const pb::JobRow row,
                read_named_run(sql, asked.job(), asked.run(), wire::job_viewer_of(caller)));
@@ -248,9 +277,21 @@ Result<pb::GetPageReply> PageArchive::get(const pb::Holder& caller, const pb::Ge
     if (wire::manifest_of(row).empty()) {
       return fail(Code::kNotFound, "job " + row.job() + " has no pages");
     }
-    MUSTER_TRY_STATUS(gated_.check_page(sql, wire::job_viewer_of(caller), row, asked.digest()));
+    const auto read = [&](const std::string& digest) -> Result<std::string> {
+      MUSTER_TRY_STATUS(gated_.check_page(sql, wire::job_viewer_of(caller), row, digest));
+      return read_page(sql, wire::page_owner(row), digest);
+    };
     pb::GetPageReply reply;
-    MUSTER_TRY(*reply.mutable_packed(), read_page(sql, wire::page_owner(row), asked.digest()));
+    MUSTER_TRY(*reply.mutable_packed(), read(asked.digest()));
+    // Reading a page shows its size, so the one before stands in for it.
+    size_t last = reply.packed().size(), bytes = last;
+    for (const std::string& digest : asked.further()) {
+      if (bytes + last > wire::kMaxPageBytesPerCall) break;
+      auto page = read(digest);
+      if (!page) break;  // The caller gets the error when it asks for this page.
+      bytes += last = page->size();
+      reply.add_further(*std::move(page));
+    }
     return reply;
   });
 }
@@ -387,6 +428,30 @@ Status PageArchive::sweep() {
       sql << "DELETE FROM pages WHERE (owner, digest) IN (" << unused << ")";
       return has_unused(sql);
     }));
+  }
+  return erase_pages_without_run();
+}
+
+// No upload can begin meanwhile, because it would need this thread.
+Status PageArchive::erase_pages_without_run() {
+  const int64_t cutoff_ms = options_.now_ms() - std::chrono::milliseconds(kMinRetention).count();
+  MUSTER_TRY(
+      const auto idle, writer_.read([&](soci::session& sql) -> Result<std::set<std::string>> {
+        const soci::rowset<std::string> owners =
+            (sql.prepare << "SELECT DISTINCT owner FROM pages EXCEPT SELECT owner FROM pages WHERE "
+                         << "used_ms >= " << cutoff_ms);
+        return std::set(owners.begin(), owners.end());
+      }));
+  for (const std::string& owner : idle) {
+    if (swept_owners_.contains(owner)) continue;
+    MUSTER_TRY_STATUS(writer_.ask([&](Connection& connection) -> Status {
+      UnusedFiles files;
+      files.add_pages_of(connection.session(), owner);
+      files.erase(connection);
+      if (files.has_erased_pages()) reclaim_space(connection);
+      return {};
+    }));
+    swept_owners_.insert(owner);
   }
   return {};
 }

@@ -3,6 +3,8 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <set>
 #include <string>
 
 #include "io/database/jobs/gated_text.h"
@@ -17,9 +19,10 @@ namespace muster::io {
 // behind it. Errors of the database are those of SharedConnection.
 class PageArchive final : public PageStore {
  public:
-  // Protects pages between their upload and the submission of their job, whatever `retain` is.
+  // How long pages without a run stay after their owner's last upload. It protects them until their
+  // job is submitted, whatever `retain` is.
   static constexpr std::chrono::hours kMinRetention{1};
-  static constexpr int kMaxMissingDigests = 256, kMaxFindDigests = 4096;
+  static constexpr int kMaxFindDigests = 4096;
   // A page counts for at least this much, which bounds the number of a researcher's rows.
   static constexpr int64_t kMinPageBytes = 4096;
 
@@ -34,10 +37,11 @@ class PageArchive final : public PageStore {
   // The pages that are already stored count as used now.
   Result<pb::MissingPagesReply> missing(const pb::Holder& caller,
                                         const pb::MissingPages& asked) override;
-  // kDataLoss: the page is too large or has another digest. kUnsupported: the quota is exceeded.
+  // kDataLoss: a page is too large or has another digest. kUnsupported: the quota is exceeded.
   Result<pb::PutPageReply> put(const pb::Holder& caller, const pb::PutPage& asked) override;
   Result<pb::PutReportReply> report(const pb::Holder& caller, const pb::PutReport& asked) override;
-  // A page is in use from its upload, and again for as long as a job that lists it runs.
+  // A page is in use from its upload, and again for as long as a job that lists it runs. It
+  // also deletes the pages that no run lists, once their owner has uploaded none for kMinRetention.
   Status sweep() override;
 
   Result<pb::GetPageReply> get(const pb::Holder& caller, const pb::GetPage& asked) override;
@@ -56,12 +60,18 @@ class PageArchive final : public PageStore {
  private:
   Result<pb::GetGradingsReply> grades(soci::session& sql, const pb::Holder& caller,
                                       const pb::GetGradings& asked);
+  Status take_quota(soci::session& sql, const std::string& owner, int64_t bytes);
+  Status erase_pages_without_run();
   Status mark_pages_of_recent_runs(int64_t cutoff_ms);
   Status mark_pages_of(const pb::JobRow& row);
 
   const Options options_;
   SharedConnection writer_, reader_;
   GatedText gated_;  // Guarded by reader_'s lock.
+  // The next two are by owner, and belong to the thread that writes. The first is at least the size
+  // of the stored pages, since other connections only delete them.
+  std::map<std::string, int64_t> counted_bytes_;
+  std::set<std::string> swept_owners_;  // Since their last upload.
 };
 
 }  // namespace muster::io

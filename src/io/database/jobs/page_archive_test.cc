@@ -12,7 +12,7 @@
 #include "io/database/schema/rows.h"
 #include "wire/model/reuse_scope.h"
 #include "wire/pages/compression.h"
-#include "wire/pages/page_upload.h"
+#include "wire/pages/page_transfer.h"
 #include "wire/pool_role.h"
 #include "wire/results/item_marks.h"
 
@@ -46,7 +46,7 @@ class PageArchiveTest : public MigratedDatabaseTest {
     return wire::upload_pages(
         job, [&](const pb::MissingPages& asked) { return archive->missing(caller, asked); },
         [&](const pb::PutPage& asked) {
-          ++puts;
+          puts += 1 + asked.further_size();
           return archive->put(caller, asked);
         });
   }
@@ -81,6 +81,9 @@ class PageArchiveTest : public MigratedDatabaseTest {
   // After a sweep on that day.
   long long pages_on_day(int64_t day) {
     now_ms = kStartMs + day * kDayMs;
+    return pages_after_sweep();
+  }
+  long long pages_after_sweep() {
     const Status swept = archive->sweep();
     EXPECT_TRUE(swept) << swept.error().message;
     long long count = 0;
@@ -205,13 +208,64 @@ TEST_P(PageArchiveTest, ABadPageOrOneOverTheQuotaIsNotStored) {
   EXPECT_TRUE(put(eve, "4", "4"));
   for (const char* page : {"1", "2", "3", "4"}) EXPECT_TRUE(put(coordinator, page, page));
   EXPECT_EQ(pages_on_day(0), 8);
+  connection->session() << "DELETE FROM pages WHERE owner = 'ada'";
+  EXPECT_TRUE(put(ada, "4", "4")) << "a removal frees the quota";
+}
+
+TEST_P(PageArchiveTest, FurtherPagesAreCheckedLikeTheFirst) {
+  const wire::PackedJob built = job_asking("public"), other = job_asking("an operator's");
+  ASSERT_TRUE(upload(coordinator, built));
+  ASSERT_TRUE(upload(an_operator, other));
+  pb::JobRow row;
+  row.set_job("cc");
+  row.set_run(1);
+  row.set_manifest(built.manifest);
+  save(row);
+  pb::GetPage asked;
+  asked.set_job("cc");
+  asked.set_digest(built.manifest);
+  for (const auto* job : {&built, &other}) asked.add_further(job->pages[0].digest);
+  EXPECT_THAT(archive->get(eve, asked).value().further(),
+              testing::ElementsAre(built.pages[0].packed));
+
+  pb::PutPage forged;
+  forged.set_digest(built.manifest);
+  forged.set_packed(std::string(built.pages[1].packed));
+  forged.add_further()->set_digest(other.manifest);
+  forged.mutable_further(0)->set_packed(forged.packed());
+  EXPECT_EQ(archive->put(eve, forged).error().code, Code::kDataLoss);
+  EXPECT_EQ(pages_on_day(0), 4);
+}
+
+TEST_P(PageArchiveTest, PagesWithoutARunGoAnHourAfterTheirOwnersLastUpload) {
+  constexpr int64_t kMinuteMs = 60'000;
+  const auto pages_at_minute = [&](int64_t minute) {
+    now_ms = kStartMs + minute * kMinuteMs;
+    return pages_after_sweep();
+  };
+  const wire::PackedJob ended = job_asking("ended");
+  for (const wire::PackedJob& job : {ended, job_asking("killed")}) ASSERT_TRUE(upload(ada, job));
+  ASSERT_TRUE(upload(eve, ended));
+  save_upload("aa", ended, pb::JOB_STATE_DONE);
+  EXPECT_EQ(pages_at_minute(50), 6);
+  ASSERT_TRUE(upload(ada, job_asking("slow")));
+  EXPECT_EQ(pages_at_minute(61), 6) << "Eve's are gone, although Ada's run has the same";
+  EXPECT_EQ(pages_at_minute(111), 2);
+  ASSERT_TRUE(upload(ada, job_asking("killed again")));
+  EXPECT_EQ(pages_at_minute(172), 2);
+  EXPECT_TRUE(get(ada, "aa", ended.pages[0].digest));
 }
 
 TEST_P(PageArchiveTest, PagesAreKeptWhileTheyAreInUse) {
   const wire::PackedJob running = job_asking("running"), again = job_asking("again");
   ASSERT_TRUE(upload(ada, running));
   ASSERT_TRUE(upload(ada, again));
-  for (int i = 0; i < 20; ++i) ASSERT_TRUE(upload(ada, job_asking(std::to_string(i))));
+  save_upload("cc", again, pb::JOB_STATE_DONE);
+  for (int i = 0; i < 20; ++i) {
+    const wire::PackedJob ended = job_asking(std::to_string(i));
+    ASSERT_TRUE(upload(ada, ended));
+    save_upload("dd" + std::to_string(i), ended, pb::JOB_STATE_DONE);
+  }
   save_upload("aa", running);
   save_upload("bb", job_asking("never uploaded"));
   EXPECT_EQ(pages_on_day(2), 44);

@@ -5,6 +5,14 @@
 
 namespace muster::io {
 
+std::string sql_list_of(std::span<const std::string> digests) {
+  std::string list;
+  for (const std::string& digest : digests) {
+    list.append(list.empty() ? "('" : ", '").append(to_hex(digest)) += '\'';
+  }
+  return list + ")";
+}
+
 Result<std::string> read_page(soci::session& sql, const std::string& owner,
                               const std::string& digest) {
   const std::string name = to_hex(digest);

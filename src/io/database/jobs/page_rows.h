@@ -2,8 +2,10 @@
 
 #include <soci/soci.h>
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 
 #include "base/result.h"
@@ -14,6 +16,12 @@ namespace muster::io {
 
 // Reads the tables `pages` and `reports` (schema.h) on any connection. These functions check no
 // permission, and they throw what SOCI does. Digests are raw bytes.
+
+// Small enough for one statement to hold SQLite's write lock only briefly.
+constexpr size_t kPagesPerStatement = 32;
+
+// "('ab..', 'cd..')". Hexadecimal digits are safe in a statement.
+std::string sql_list_of(std::span<const std::string> digests);
 
 // A compressed page of `owner` (wire::page_owner()). kNotFound: it is not stored.
 Result<std::string> read_page(soci::session& sql, const std::string& owner,

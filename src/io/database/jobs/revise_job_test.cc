@@ -21,7 +21,7 @@
 #include "roles/server/run_changes.h"
 #include "wire/model/shared_weights.h"
 #include "wire/model/shared_weights_for_test.h"
-#include "wire/pages/page_upload.h"
+#include "wire/pages/page_transfer.h"
 #include "wire/pages/pages.h"
 #include "wire/pool_role.h"
 #include "wire/results/item_marks.h"

@@ -1,6 +1,7 @@
 #include "io/database/jobs/unused_files.h"
 
 #include <algorithm>
+#include <span>
 #include <vector>
 
 #include "base/digest.h"
@@ -38,8 +39,16 @@ std::vector<std::string> page_digests_of(soci::session& sql, const pb::JobRow& r
 
 void UnusedFiles::add_removed(soci::session& sql, const pb::JobRow& run) {
   page_owner_ = wire::page_owner(run);
+  has_removed_run_ = true;
   for (std::string& digest : page_digests_of(sql, run)) pages_.insert(std::move(digest));
   weights_.merge(weight_keys_of(run));
+}
+
+void UnusedFiles::add_pages_of(soci::session& sql, const std::string& owner) {
+  page_owner_ = owner;
+  const soci::rowset<std::string> names =
+      (sql.prepare << "SELECT digest FROM pages WHERE owner = :owner", soci::use(owner));
+  for (const std::string& name : names) pages_.insert(from_hex(name).value_or(""));
 }
 
 void UnusedFiles::add_weights_lost(const pb::JobRow& before, const pb::JobRow& after) {
@@ -75,17 +84,23 @@ std::set<std::string> UnusedFiles::erase(Connection& connection) {
         soci::into(texts);
     if (!sql.got_data() || jobs.empty()) break;
     for (const std::string& text : texts) {
-      if (pb::JobRow run; from_text(text, run)) keep_files_of(sql, run);
+      if (pb::JobRow run; from_text(text, run)) {
+        keep_files_of(sql, run);
+      } else if (!has_removed_run_) {
+        pages_.clear();  // Any of them may be that run's.
+      }
     }
     last_job = jobs.back();
     last_run = runs.back();
     connection.got_on();
   }
-  for (const std::string& digest : pages_) {
-    const std::string name = to_hex(digest);
-    sql << "DELETE FROM pages WHERE owner = :owner AND digest = :digest AND used_ms < "
-        << building_since_ms_,
-        soci::use(page_owner_), soci::use(name);
+  const std::vector<std::string> unused(pages_.begin(), pages_.end());
+  for (std::span rest(unused); !rest.empty();) {
+    const auto some = rest.first(std::min(kPagesPerStatement, rest.size()));
+    rest = rest.subspan(some.size());
+    sql << "DELETE FROM pages WHERE owner = :owner AND used_ms < " << building_since_ms_
+        << " AND digest IN " << sql_list_of(some),
+        soci::use(page_owner_);
     connection.got_on();
   }
   return weights_;

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "eval/images/files_for_test.h"
+#include "eval/images/image_file.h"
 #include "roles/coordinator/results/activity.h"
 #include "roles/coordinator/scheduling/leasing.h"
 #include "roles/coordinator/scheduling/retiring.h"
@@ -492,7 +493,8 @@ class ImageLeasingTest : public TextLeasingTest {
   static std::vector<eval::Image> four_images() {
     std::vector<eval::Image> images;
     for (const char fill : {'a', 'b', 'c', 'd'})
-      images.push_back(eval::image_for_test(eval::png_for_test(1, 1, std::string(2U << 20, fill))));
+      images.push_back(
+          eval::image_in_memory(eval::png_for_test(1, 1, std::string(2U << 20, fill))));
     return images;
   }
   ImageLeasingTest() : TextLeasingTest({.items = 12, .max_tokens = 16, .images = four_images()}) {}

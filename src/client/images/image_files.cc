@@ -1,4 +1,4 @@
-#include "client/image_files.h"
+#include "client/images/image_files.h"
 
 #include <algorithm>
 #include <filesystem>
@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/printable.h"
-#include "eval/images/image_check.h"
+#include "eval/images/image_file.h"
 
 namespace muster::client {
 namespace {
@@ -21,11 +21,13 @@ Result<eval::Image> read_image_file(const Path& file) {
   std::error_code error;
   if (!std::filesystem::is_regular_file(file, error))
     return fail(Code::kDataLoss, "it is not a file; correct the path");
+  // It is refused only if its row is asked, and until then its path is name enough.
   if (std::filesystem::file_size(file, error) > eval::kMaxImageBytes)
-    return fail(Code::kDataLoss, "it is larger than 8 MiB; scale it down");
+    return eval::image_of(file.string(),
+                          [] { return Result<std::string>(fail(eval::too_large_image())); });
   const auto bytes = read_file(file, eval::kMaxImageBytes);
   if (!bytes) return fail(Code::kDataLoss, "it cannot be read: " + bytes.error().message);
-  MUSTER_TRY(eval::Image image, eval::check_image(*bytes));
+  eval::Image image = eval::image_of(*bytes, nullptr);
   image.reader = std::make_shared<const BlobReader>(
       [name = file.string(), digest = image.digest]() -> Result<std::string> {
         auto again = read_file(name, eval::kMaxImageBytes);

@@ -1,0 +1,58 @@
+#include "client/images/file_images.h"
+
+#include <fmt/format.h>
+
+#include <set>
+#include <vector>
+
+#include "eval/pictures/image_preparer.h"
+#include "host/subsets/take_subset.h"
+
+namespace muster::client {
+namespace {
+
+std::string images_in_words(const eval::ImagePreparer& preparer, const eval::files::ImageUse& use) {
+  const size_t count = preparer.count(), reduced = preparer.reduced_count();
+  if (count == 0) return "";
+  std::string words = count == 1 ? "1 image" : fmt::format("{} images", count);
+  words +=
+      use.leaves_machine() ? ", sent without metadata to " + use.receivers : ", not sent anywhere";
+  if (reduced > 0) words += fmt::format("; {} compressed with loss to fit into 8 MiB", reduced);
+  return words;
+}
+
+}  // namespace
+
+Result<std::string> prepare_file_images(const ImagesOfFile& file, std::optional<int64_t> subset,
+                                        eval::TaskData& task) {
+  if (!task.has_images()) return "";
+  std::set<int64_t> asked;
+  for (const eval::Item& item :
+       subset ? host::file_subset_of(task, static_cast<size_t>(*subset)) : task.items)
+    asked.insert(item.doc_id);
+  std::vector<eval::ImagePreparer::Prompt> prompts;
+  std::vector<size_t> rows;
+  for (eval::Item& item : task.items.edit()) {
+    eval::Request& request = item.requests.front();
+    if (asked.contains(item.doc_id)) {
+      prompts.push_back({&request.images, request.context.size()});
+      rows.push_back(static_cast<size_t>(item.doc_id));
+    } else {
+      for (eval::Image& image : request.images) image.reader = nullptr;
+    }
+  }
+  const auto locate = [&](size_t prompt, const eval::Image* image) {
+    if (image == nullptr) return file.path.string() + ": " + file.documents.places[rows[prompt]];
+    const bool is_own = file.documents.image_places.contains(image->digest);
+    return (is_own ? file.documents : file.examples).image_places.at(image->digest);
+  };
+  eval::ImagePreparer preparer;
+  if (Status prepared = preparer.prepare(prompts, locate); !prepared) {
+    if (prepared.error().code == Code::kDataLoss)
+      prepared.error().message += eval::files::kWithoutImages;
+    return fail(prepared.error());
+  }
+  return images_in_words(preparer, file.use);
+}
+
+}  // namespace muster::client
