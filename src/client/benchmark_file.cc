@@ -256,7 +256,7 @@ Status add_benchmark(const BenchmarkFile& file, eval::TaskOptions options, Bench
                                                       file.examples ? &*file.examples : nullptr,
                                                       file.settings, options)));
   const ImagesOfFile source{path, file.documents, file.examples ? *file.examples : file.documents,
-                            file.settings.use.images};
+                            file.settings.use.images, !file.settings.use.keeps_all};
   MUSTER_TRY(const std::string images, prepare_file_images(source, options.subset, task));
   const std::string summary = path.string() + ": " + file.documents.summary;
   for (const std::string& note : file.notes)

@@ -140,7 +140,8 @@ Result<eval::TaskData> read_run_task(PoolClient& pool, const pb::JobRow& row,
 
 Result<eval::ImageMap> read_run_images(PoolClient& pool, const pb::JobRow& row) {
   if (!wire::route_of(row).is_upload()) return eval::ImageMap();
-  return wire::download_run_images(row, page_getter(pool)).map(&wire::ImageDownloads::by_name);
+  MUSTER_TRY(const auto images, wire::download_run_images(row, page_getter(pool)));
+  return images.all();
 }
 
 Json read_task_configs(PoolClient& pool, const pb::JobRow& row) {

@@ -34,7 +34,7 @@ Result<std::vector<eval::TaskData>> read_job_tasks(PoolClient& pool, const pb::J
 Result<eval::TaskData> read_run_task(PoolClient& pool, const pb::JobRow& row,
                                      const pb::TaskResult& task);
 
-// The run's images by Image::name(), copied to a temporary file. Errors are as above.
+// The run's images, copied to a temporary file. Errors are as above.
 Result<eval::ImageMap> read_run_images(PoolClient& pool, const pb::JobRow& row);
 
 // The stored configuration of each task, by name. Empty if there is none or it cannot be read.

@@ -11,7 +11,7 @@ import zlib
 from tests.served.mock_server import Reply, error, stream
 from tests.served.support import ServedTest
 from tests.support.chat_pool import LM_EVAL_PYTHON
-from tests.support.pictures import data_url, marker, png, png_of, with_metadata
+from tests.support.pictures import JPEG, data_url, marker, png, png_of, with_metadata
 
 SEND = ("--image_column", "image")
 SECRET = "59 degrees north"
@@ -154,9 +154,11 @@ class Judges(PreparedTest):
         done = self.run_on(self.model.url, *words, *SEND, *rubric)
         self.assertRegex(done.stderr, "2 images, sent without metadata to the server at .*, and the judge at ")
         self.assertEqual(self.seen(), both)
-        self.assertIn("pass --image_column", self.muster("score", "own", *rubric, code=78).stderr)
+        for flags in ((), SEND):
+            self.assertIn("--send_restricted_texts", self.muster("score", "own", *rubric, *flags, code=78).stderr)
         self.assertEqual(self.judge.chats, [])
-        for flags, images in (((*rubric, *SEND), both), ((*rubric, "--image_column", ""), []), (self.flags(), [])):
+        agreed, without = (*rubric, "--send_restricted_texts"), (*rubric, "--image_column", "")
+        for flags, images in ((agreed, both), (without, []), (self.flags(), [])):
             self.muster("score", "own", *flags)
             self.assertEqual(self.seen(), images)
         (samples,) = (self.folder / "out").rglob("samples_*.jsonl")
@@ -170,13 +172,28 @@ class Judges(PreparedTest):
         words = ("score", self.write([row | {"response": "A"} for row in self.rows]), *self.flags("--rubric", "Fits."))
         self.assertIn("--image_column 'image'", self.muster(*words, code=78).stderr)
         self.assertIn("must see the images", self.muster(*words, "--name", "kept", code=78).stderr)
-        self.muster(*words, *SEND)
+        self.assertNotIn("not used", self.muster(*words, *SEND).stdout)
         self.assertEqual(self.seen(), sorted([png(1), png(2)]))
         part = {"type": "image_url", "image_url": {"url": data_url(with_metadata(png(3), SECRET))}}
         chat = [{"role": "user", "content": [part, {"type": "text", "text": "?"}]}]
         self.write([{"messages": chat, "response": "A"}])
         self.muster(*words)
         self.assertEqual(self.seen(), [png(3)])
+
+    def test_no_photo_leaves_inside_a_text(self):
+        photo = data_url(JPEG[:2] + b"\xff\xe1\x00\x0aExif\0\0MM" + JPEG[2:])
+        row, rubric = {"question": "?", "answer": "it", "ref": photo}, self.flags("--rubric", "Like {ref}.")
+        for changed in ({"question": f"What is ![x]({photo})?"}, {"choices": [photo, "none"], "answer": "A"}):
+            done = self.run_on(self.model.url, "--tasks", self.write([row | changed]), code=78)
+            self.assertRegex(done.stderr, "line 1: its text has an image in base64")
+        for cell in (photo, "1.png"):
+            done = self.run_on(self.model.url, "--tasks", self.write([row | {"ref": cell}]), *rubric, code=78)
+            self.assertIn("the rubric names the column 'ref'", done.stderr)
+        self.assertEqual(self.model.chats, [])
+        page = row | {"question": f'Is <img src="{data_url(png(1))}"> valid HTML?'}
+        self.run_on(self.model.url, "--tasks", self.write([page]), "--name", "kept")
+        self.assertIn("in base64", self.muster("score", "kept", *rubric, code=78).stderr)
+        self.assertEqual(self.judge.chats, [])
 
     def test_a_judge_that_reads_no_images_is_refused(self):
         words = ("--tasks", self.write(self.rows), *SEND, "--rubric", "It fits.")

@@ -55,7 +55,8 @@ void add_scorer_flags(CLI::App& command, ScorerFlags& flags, const std::string& 
       ->group(group);
   command
       .add_flag("--send_restricted_texts", flags.send_restricted_texts,
-                "Let a served judge read gated data and the texts of a run with --share_with, and "
+                "Let a served judge read gated data, a stored run's images and the texts of a run "
+                "with --share_with, and "
                 "let a pool's judge read a file's system messages, earlier turns and passages")
       ->group(group);
 }
@@ -77,8 +78,8 @@ void add_regrading_flags(CLI::App& command, ScorerFlags& flags, client::HubDownl
       ->group(kGroup);
   add_image_column_flag(command, flags.image_columns)
       ->description(
-          "The columns with the images that a judge with a rubric gets, which may then leave this "
-          "machine, or '' to judge without images")
+          "The columns of a file with the images for a judge with a rubric, or '' to judge a file "
+          "or a run without images")
       ->group(kGroup);
   flags.share.download = std::move(download);
   add_share_flags(command, flags.share_weights, flags.share);

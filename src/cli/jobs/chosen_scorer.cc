@@ -128,7 +128,7 @@ Result<ChosenScorer> ChosenScorer::from_flags(const ScorerFlags& flags,
                     " is for a judge; add --scorer judge:MODEL");
   }
   chosen.grading.has_rules_first = flags.has_rules_first();
-  chosen.may_send_images = flags.image_columns.has_value();
+  chosen.may_send_images = flags.send_restricted_texts;
   chosen.hides_images = flags.image_columns && flags.image_columns->empty();
   if (!flags.needs_pool()) {
     MUSTER_TRY(chosen.served_judge, ServedJudge::prepare(flags, run.force, proxy, evaluated));
@@ -179,7 +179,7 @@ host::Grading ChosenScorer::without_pool(const pb::JobRow* run) const {
         if (run != nullptr && !may_send_images && host::has_images(chats)) {
           return fail(Code::kDataLoss,
                       "the run's images would leave this machine for " + image_receivers() +
-                          "; to send them, pass --image_column with their column's name" +
+                          "; to send all that its model saw, add --send_restricted_texts" +
                           host::kJudgeWithoutImages);
         }
         return served_judge->ask(std::move(chats));

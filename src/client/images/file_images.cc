@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "eval/pictures/image_preparer.h"
+#include "eval/pictures/prepared_file.h"
 #include "host/subsets/take_subset.h"
 
 namespace muster::client {
@@ -21,28 +22,48 @@ std::string images_in_words(const eval::ImagePreparer& preparer, const eval::fil
   return words;
 }
 
+std::string place_of_row(const ImagesOfFile& file, int64_t row) {
+  return file.path.string() + ": " + file.documents.places[static_cast<size_t>(row)];
+}
+
+Status check_texts(const ImagesOfFile& file, eval::TaskData& task) {
+  for (const eval::Item& item : task.items.edit()) {
+    Status checked = eval::check_has_no_photo(item.requests.front().context);
+    for (const eval::Request& request : item.requests) {
+      if (checked) checked = eval::check_has_no_photo(request.continuation);
+    }
+    if (checked) checked = eval::check_has_no_photo(item.target);
+    if (checked && file.sends_columns && !item.columns.empty())
+      checked = eval::check_has_no_photo(
+          item.columns.dump(-1, ' ', false, Json::error_handler_t::replace));
+    if (!checked) return fail(checked.error().in(place_of_row(file, item.doc_id)));
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<std::string> prepare_file_images(const ImagesOfFile& file, std::optional<int64_t> subset,
                                         eval::TaskData& task) {
+  if (file.use.leaves_machine()) MUSTER_TRY_STATUS(check_texts(file, task));
   if (!task.has_images()) return "";
   std::set<int64_t> asked;
   for (const eval::Item& item :
        subset ? host::file_subset_of(task, static_cast<size_t>(*subset)) : task.items)
     asked.insert(item.doc_id);
   std::vector<eval::ImagePreparer::Prompt> prompts;
-  std::vector<size_t> rows;
+  std::vector<int64_t> rows;
   for (eval::Item& item : task.items.edit()) {
     eval::Request& request = item.requests.front();
     if (asked.contains(item.doc_id)) {
       prompts.push_back({&request.images, request.context.size()});
-      rows.push_back(static_cast<size_t>(item.doc_id));
+      rows.push_back(item.doc_id);
     } else {
       for (eval::Image& image : request.images) image.reader = nullptr;
     }
   }
   const auto locate = [&](size_t prompt, const eval::Image* image) {
-    if (image == nullptr) return file.path.string() + ": " + file.documents.places[rows[prompt]];
+    if (image == nullptr) return place_of_row(file, rows[prompt]);
     const bool is_own = file.documents.image_places.contains(image->digest);
     return (is_own ? file.documents : file.examples).image_places.at(image->digest);
   };

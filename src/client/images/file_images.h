@@ -17,11 +17,13 @@ struct ImagesOfFile {
   const Path& path;
   const eval::files::FileDocuments &documents, &examples;  // They may be the same.
   const eval::files::ImageUse& use;
+  bool sends_columns;  // The items' kept columns go to a pool too.
 };
 
 // Prepares the images of the items that are asked: all of `task`, or those that `subset` keeps. The
 // images of the others lose their readers, so that none can be sent. Returns the words that count
-// the images and say where they go, which are empty without any. kDataLoss names the row.
+// the images and say where they go, which are empty without any. kDataLoss names the row. It is
+// also the error for a photo that would leave the machine inside a text.
 Result<std::string> prepare_file_images(const ImagesOfFile& file, std::optional<int64_t> subset,
                                         eval::TaskData& task);
 

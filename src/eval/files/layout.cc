@@ -217,6 +217,7 @@ class LayoutFinder {
     layout.has_calls =
         (settings_.tools_column || !columns_among(kToolsNames).empty()) && has_calls(layout);
     MUSTER_TRY(layout.tools, tools_column(layout));
+    layout.images = table_.image_columns;
     return layout;
   }
 

@@ -3,6 +3,7 @@
 #include <openssl/evp.h>
 
 #include <algorithm>
+#include <cctype>
 
 #include "eval/images/image_file.h"
 
@@ -46,6 +47,24 @@ bool is_inline_image(std::string_view text) {
   if (text.starts_with("data:")) text.remove_prefix(std::min(text.find(','), text.size() - 1) + 1);
   return text.size() > kSignatureDigits &&
          !image_type_of(from_base64(text.substr(0, kSignatureDigits)).value_or("")).empty();
+}
+
+std::vector<std::string> image_files_in(std::string_view text) {
+  const auto is_digit = [](char c) {
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '+' || c == '/' || c == '\n' ||
+           c == '\r';
+  };
+  std::vector<std::string> files;
+  for (const std::string_view signature : {"iVBORw0KGgo", "/9j/", "UklGR"}) {
+    for (size_t at = text.find(signature); at != std::string_view::npos;) {
+      const auto end = static_cast<size_t>(
+          std::find_if_not(text.begin() + at, text.end(), is_digit) - text.begin());
+      const std::string_view digits = text.substr(at, end - at);
+      if (is_inline_image(digits)) files.push_back(from_base64(digits).value_or(""));
+      at = text.find(signature, end);
+    }
+  }
+  return files;
 }
 
 Result<std::string> decode_inline_image(std::string_view text) {

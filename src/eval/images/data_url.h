@@ -2,6 +2,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.h"
 
@@ -15,6 +16,9 @@ std::string to_data_url(std::string_view image);
 
 // Whether the text is the data URL of an image, or begins like an image file in base64.
 bool is_inline_image(std::string_view text);
+
+// The PNG, JPEG and WebP files that are anywhere in the text, in base64.
+std::vector<std::string> image_files_in(std::string_view text);
 
 // The bytes of either form. The URL's own type is ignored, because it is often wrong.
 // kDataLoss: the message begins with "it".

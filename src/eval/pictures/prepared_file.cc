@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "eval/images/data_url.h"
 #include "eval/images/image_file.h"
 #include "eval/pictures/jpeg_file.h"
 #include "eval/pictures/picture.h"
@@ -86,6 +87,20 @@ Result<PreparedFile> prepare_file(std::string_view file, size_t max_bytes) {
   if (encoded) return PreparedFile{*std::move(encoded), FileChange::kEncoded};
   MUSTER_TRY(std::string reduced, encode_with_loss(std::move(picture), max_bytes));
   return PreparedFile{std::move(reduced), FileChange::kReduced};
+}
+
+Status check_has_no_photo(std::string_view text) {
+  for (const std::string& file : image_files_in(text)) {
+    const std::string_view type = image_type_of(file);
+    const std::string exif = type == kWebpType  ? exif_of_webp(file)
+                             : type == kPngType ? bare_png(file).exif
+                                                : bare_jpeg(file).exif;
+    if (exif.empty()) continue;
+    return fail(Code::kDataLoss,
+                "its text has an image in base64, which would be sent as text with its EXIF data; "
+                "move the image to a column for --image_column, or remove it");
+  }
+  return {};
 }
 
 std::string without_metadata(std::string_view file) {

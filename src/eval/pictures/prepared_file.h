@@ -28,6 +28,10 @@ struct PreparedFile {
 // least the file's size. Decoding takes up to 16 bytes of memory per pixel.
 Result<PreparedFile> prepare_file(std::string_view file, size_t max_bytes);
 
+// Fails if the text has an image with EXIF data in base64. A text is sent as it is, so that would
+// leave with it. Other images may be a text's own subject, as in a page of HTML.
+Status check_has_no_photo(std::string_view text);
+
 // For a PNG or JPEG file.
 std::string without_metadata(std::string_view file);
 

@@ -12,6 +12,7 @@
 #include "eval/files/table.h"
 #include "eval/images/markers.h"
 #include "eval/pictures/image_preparer.h"
+#include "eval/pictures/prepared_file.h"
 #include "host/judge/controls.h"
 #include "host/judge/judge_prompt.h"
 #include "host/judge/rubric.h"
@@ -88,11 +89,17 @@ class JudgeSession {
   // Without a rubric, it only compares two texts.
   [[nodiscard]] bool needs_images() const { return has_rubric() && !judging_.hides_images; }
 
+  [[nodiscard]] const ResponseSet::Source& source_of(size_t problem) const {
+    static const ResponseSet::Source kUnknown;
+    return set_.sources.empty() ? kUnknown : set_.sources[problem];
+  }
+
   [[nodiscard]] Error lacks_images(size_t text) const {
-    return {Code::kUnsupported, set_.name + ", " + set_.place(text) +
-                                    ": a judge with a rubric must see the images, and only their "
-                                    "names are here; score the run or the file that has them" +
-                                    kJudgeWithoutImages};
+    return {Code::kUnsupported,
+            set_.name + ", " + set_.place(text) +
+                ": a judge with a rubric must see the images, and only their "
+                "names are here; score their run, or their table without --name" +
+                kJudgeWithoutImages};
   }
 
   // Lists and prepares the images of all questions, so that a bad one shows before any is asked.
@@ -102,8 +109,17 @@ class JudgeSession {
     for (size_t text = 0; text < samples_.size(); ++text) {
       const size_t index = reply_of_[text];
       if (index >= questions_.size() || !images_[index].empty()) continue;
-      if ((!set_.sources.empty() && set_.sources[set_.texts[text].problem].has_named_media) ||
-          !eval::list_marked_images(questions_[index], set_.images, images_[index]))
+      const ResponseSet::Source& source = source_of(set_.texts[text].problem);
+      // One file may have been reduced for one prompt, and not for another.
+      eval::ImageMap seen;
+      for (eval::Image image : source.images) {
+        if (!set_.images.contains(image.digest)) continue;
+        image.reader = set_.images.at(image.digest).reader;
+        seen.emplace(image.name(), image);
+      }
+      const eval::ImageMap& by_name = source.images.empty() ? set_.images : seen;
+      if (source.has_named_media ||
+          !eval::list_marked_images(questions_[index], by_name, images_[index]))
         return fail(lacks_images(text));
       prompts.push_back({&images_[index], questions_[index].size()});
       texts.push_back(text);
@@ -115,8 +131,7 @@ class JudgeSession {
 
   // Returns the index of its reply.
   size_t add_question(size_t problem, std::string_view response) {
-    static const ResponseSet::Source kUnknown;
-    const ResponseSet::Source& source = set_.sources.empty() ? kUnknown : set_.sources[problem];
+    const ResponseSet::Source& source = source_of(problem);
     std::string rubric = fill_rubric(judging_.rubric, source.columns, unknown_names_);
     if (has_rubric() && eval::files::is_blank(rubric)) return kNoRubric;
     std::string question = judge_question(rubric, source.messages,
@@ -140,6 +155,9 @@ class JudgeSession {
                               (by_rules_ != nullptr && by_rules_->readings[i].score >= 1);
       reply_of_.push_back(is_decided ? kNotAsked
                                      : add_question(set_.texts[i].problem, samples_[i].response));
+      if (reply_of_.back() >= questions_.size()) continue;
+      if (const Status checked = eval::check_has_no_photo(questions_[reply_of_.back()]); !checked)
+        return fail(checked.error().in(set_.name + ", " + set_.place(i)));
     }
     // Only a reply identifies the model.
     if (questions_.empty()) questions_.push_back(example_question());

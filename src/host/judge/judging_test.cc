@@ -93,6 +93,14 @@ TEST_F(JudgingTest, OnlyARubricGetsTheImagesAndOnlyThoseThatTheModelSaw) {
   EXPECT_TRUE(files.empty());
   EXPECT_NE(version("It fits.", false).value(), blind);
   EXPECT_THAT(files, testing::ElementsAre(bare));
+  // A run may have two versions of one file.
+  const eval::Image reduced =
+      eval::image_in_memory(eval::encode_png(eval::Picture({1, 1}, 1), 999).value());
+  set_.images[reduced.digest] = reduced;
+  set_.sources = {
+      {.images = {{.digest = reduced.digest, .size = reduced.size, .original = own.digest}}}};
+  EXPECT_TRUE(version("It fits.", false));
+  EXPECT_EQ(files.back(), reduced.read());
   set_.images.clear();
   EXPECT_THAT(version("It fits.", false).error().message, HasSubstr("must see the images"));
 }

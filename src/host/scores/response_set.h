@@ -41,6 +41,7 @@ struct ResponseSet {
     Json messages{};
     Json columns{};                // The row's cells by name, which a rubric may use.
     bool has_named_media = false;  // The model also got an image or a sound that is not stored.
+    std::vector<eval::Image> images{};  // Those of a stored item, without readers.
   };
 
   std::string name;
@@ -51,7 +52,7 @@ struct ResponseSet {
   // Set if the prompts begin the thinking, and the texts still have it.
   const eval::ThinkingFormat* open_thinking = nullptr;
   std::vector<Source> sources{};      // One per problem, but only if a judge grades the set.
-  eval::ImageMap images{};            // By name, for a judge: those of the whole run or file.
+  eval::ImageMap images{};            // For a judge: those of the whole run or file.
   std::vector<uint64_t> questions{};  // As eval::question_key(): one per problem, or none.
   // The token limit that the texts probably had, if nothing records which of them reached it.
   uint32_t unrecorded_limit = 0;

@@ -18,9 +18,10 @@ ResponseSet::Source source_of(const eval::Item& item, Json columns, eval::Preamb
         columns.emplace(field.key(), Json(field.value()));
     }
   }
-  const bool has_named_media =
-      !item.requests.empty() && eval::files::has_media_label(item.requests.front().context);
-  return {question.messages(), std::move(columns), has_named_media};
+  if (item.requests.empty()) return {question.messages(), std::move(columns)};
+  const eval::Request& request = item.requests.front();
+  return {question.messages(), std::move(columns), eval::files::has_media_label(request.context),
+          request.images};
 }
 
 std::vector<ResponseSet::Source> sources_of(const eval::TaskData& task) {

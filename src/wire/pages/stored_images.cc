@@ -72,27 +72,15 @@ Status ImageDownloads::add(const google::protobuf::RepeatedPtrField<pb::StoredIm
                            const PageReader& read) {
   for (const pb::StoredImage& stored : listed) {
     MUSTER_TRY(const Digest digest, Digest::from_bytes(stored.digest()));
-    MUSTER_TRY(const Digest name, Digest::from_bytes(name_of(stored)));
-    if (!images_.contains(digest)) {
-      MUSTER_TRY(const std::string bytes, read_stored_image(stored, read));
-      MUSTER_TRY_STATUS(check_total_image_bytes(bytes_ + bytes.size()));
-      MUSTER_TRY(BlobReader reader, file_.add(bytes));
-      bytes_ += bytes.size();
-      images_[digest] = {digest, static_cast<uint32_t>(bytes.size()),
-                         std::make_shared<const BlobReader>(std::move(reader))};
-    }
-    digests_.emplace(name, digest);
+    if (images_.contains(digest)) continue;
+    MUSTER_TRY(const std::string bytes, read_stored_image(stored, read));
+    MUSTER_TRY_STATUS(check_total_image_bytes(bytes_ + bytes.size()));
+    MUSTER_TRY(BlobReader reader, file_.add(bytes));
+    bytes_ += bytes.size();
+    images_[digest] = {digest, static_cast<uint32_t>(bytes.size()),
+                       std::make_shared<const BlobReader>(std::move(reader))};
   }
   return {};
-}
-
-eval::ImageMap ImageDownloads::by_name() const {
-  eval::ImageMap named;
-  for (const auto& [name, digest] : digests_) {
-    eval::Image& image = named[name] = images_.at(digest);
-    if (name != digest) image.original = name;
-  }
-  return named;
 }
 
 Result<ImageDownloads> download_run_images(const pb::JobRow& run, const PageGetter& get) {

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstddef>
-#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -35,12 +34,11 @@ class ImageDownloads {
              const PageReader& read);
   // The list with readers. kDataLoss if an item has an image that was not added.
   [[nodiscard]] Result<eval::ItemList> attach_to(const eval::ItemList& items) const;
-  [[nodiscard]] eval::ImageMap by_name() const;
+  [[nodiscard]] const eval::ImageMap& all() const { return images_; }
 
  private:
   BlobFile file_;
   eval::ImageMap images_;
-  std::map<Digest, Digest> digests_;  // By Image::name().
   size_t bytes_ = 0;
 };
 

@@ -101,6 +101,7 @@ class ImageTaker {
       return bad_file("no row has an image in " + joined_names(in_order(flagged_)) +
                       "; put each image's path into its cell" + kWithoutImages);
     }
+    MUSTER_TRY_STATUS(check_rubric());
     is_off ? warn_of_images_as_text() : warn_of_unseen(chats);
     return erase_binary_values();
   }
@@ -222,6 +223,20 @@ class ImageTaker {
       return references && (references->empty() ||
                             (has_loaded_image(row) && std::ranges::all_of(*references, is_name)));
     });
+  }
+
+  // A rubric is text, so the judge would get a path or base64 in place of the picture.
+  [[nodiscard]] Status check_rubric() const {
+    for (const size_t column : find_columns(table_, settings_.use.optional)) {
+      const Content content = content_of(column);
+      if (!settings_.use.has_rubric || !content.has_image || !content.has_only_images ||
+          has_only_names(column))
+        continue;
+      return bad_file(
+          "the rubric names the column " + quote(table_.columns()[column]) +
+          ", but a judge gets only the images that the model saw; remove it from the rubric");
+    }
+    return {};
   }
 
   // Empty if the model misses no image of this column, whose cells are as the prompts get them.
