@@ -244,7 +244,8 @@ Result<BenchmarkFile> read_benchmark_file(const std::string& typed, const Json& 
   std::string name = files::benchmark_name(
       settings.name.empty() ? unpacked_name(path).stem().string() : settings.name);
   return BenchmarkFile{typed,           std::move(name),     std::move(settings),
-                       std::move(file), std::move(examples), std::move(notes)};
+                       std::move(file), std::move(examples), std::move(notes),
+                       !use.keeps_all};
 }
 
 Status add_benchmark(const BenchmarkFile& file, eval::TaskOptions options, Benchmarks& all) {
@@ -256,7 +257,7 @@ Status add_benchmark(const BenchmarkFile& file, eval::TaskOptions options, Bench
                                                       file.examples ? &*file.examples : nullptr,
                                                       file.settings, options)));
   const ImagesOfFile source{path, file.documents, file.examples ? *file.examples : file.documents,
-                            file.settings.use.images, !file.settings.use.keeps_all};
+                            file.settings.use.images, file.sends_columns};
   MUSTER_TRY(const std::string images, prepare_file_images(source, options.subset, task));
   const std::string summary = path.string() + ": " + file.documents.summary;
   for (const std::string& note : file.notes)

@@ -33,6 +33,7 @@ struct BenchmarkFile {
   eval::files::FileDocuments documents;
   std::optional<eval::files::FileDocuments> examples{};  // None: they come from the file itself.
   std::vector<std::string> notes{};                      // How it was read, one line each.
+  bool sends_columns = false;                            // Its kept columns go to a pool.
 
   [[nodiscard]] bool has_images() const {
     return documents.has_images || (examples && examples->has_images);
