@@ -13,6 +13,7 @@
 #: bench website       the website's reads per second, event streams, latency and memory with many results: MODELS STREAMS
 #: bench search        the time to filter 100,000 generated answers on the website: --samples N --prompt_bytes N --answer_bytes N
 #: bench share         a 1 GB model shared with three workers: time, dropped connections, the server's memory; --gigabytes N
+#: bench uploads       many small images over a slow link, and the server's CPU time for each: --far N --pile N
 #: bench pause         the time from 'muster machine pause' until a generating engine has gone: --busy N --repeats N --model NAME
 #: bench scale         pools of 4 to 1,000 machines beside Dask, and generation beside fixed shards: --cases A,B
 #: bench cards         a worker with eight stand-in GPUs against a worker with one: --items N
@@ -83,6 +84,7 @@ cmd_bench() {
     serve) setup_models; setup_transformers; measure python3 serve "$@" ;;
     served) setup_tests; need_chat_servers; measure python3 served "$@" ;;
     steps) setup_models; setup_transformers; PYTHONPATH=python run $transformers -m bench.steps "$@" ;;
+    uploads) setup_transformers; measure $transformers uploads "$@" ;;
     pairing | search) measure python3 "$name" "$@" ;;
     website) debian wrk; need_postgres; measure python3 website "$@" ;;
     *) usage_error ;;
