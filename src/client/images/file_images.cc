@@ -2,7 +2,13 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <atomic>
+#include <future>
+#include <mutex>
 #include <set>
+#include <thread>
+#include <utility>
 #include <vector>
 
 #include "eval/pictures/image_preparer.h"
@@ -12,12 +18,34 @@
 namespace muster::client {
 namespace {
 
+// An ImagePreparer::ForEach.
+Status for_each_on_threads(size_t count, size_t max_threads,
+                           const eval::ImagePreparer::Work& work) {
+  constexpr size_t kMaxThreads = 16;
+  std::vector<Status> outcomes(count);
+  std::atomic<size_t> next = 0;
+  const auto take_turns = [&] {
+    for (size_t index = next++; index < count; index = next++) {
+      outcomes[index] = work(index);
+      if (!outcomes[index]) next = count;
+    }
+  };
+  const size_t threads = std::min(
+      {count, max_threads, kMaxThreads, static_cast<size_t>(std::thread::hardware_concurrency())});
+  std::vector<std::future<void>> others;
+  while (others.size() + 1 < threads) others.push_back(std::async(std::launch::async, take_turns));
+  take_turns();
+  for (std::future<void>& other : others) other.get();
+  const auto failed = std::ranges::find(outcomes, false, &Status::has_value);
+  return failed == outcomes.end() ? Status() : *failed;
+}
+
 std::string images_in_words(const eval::ImagePreparer& preparer, const eval::files::ImageUse& use) {
   const size_t count = preparer.count(), reduced = preparer.reduced_count();
   if (count == 0) return "";
   std::string words = count == 1 ? "1 image" : fmt::format("{} images", count);
-  words +=
-      use.leaves_machine() ? ", sent without metadata to " + use.receivers : ", not sent anywhere";
+  words += use.leaves_machine() ? ", sent without metadata to " + use.receivers
+                                : ", sent to no pool or server";
   if (reduced > 0) words += fmt::format("; {} compressed with loss to fit into 8 MiB", reduced);
   return words;
 }
@@ -67,7 +95,13 @@ Result<std::string> prepare_file_images(const ImagesOfFile& file, std::optional<
     const bool is_own = file.documents.image_places.contains(image->digest);
     return (is_own ? file.documents : file.examples).image_places.at(image->digest);
   };
-  eval::ImagePreparer preparer;
+  std::mutex mutex;
+  const auto keep = [&mutex,
+                     in_file = eval::ImagePreparer::in_temporary_file()](std::string bytes) {
+    const std::lock_guard lock(mutex);
+    return in_file(std::move(bytes));
+  };
+  eval::ImagePreparer preparer(keep, for_each_on_threads);
   if (Status prepared = preparer.prepare(prompts, locate); !prepared) {
     if (prepared.error().code == Code::kDataLoss)
       prepared.error().message += eval::files::kWithoutImages;

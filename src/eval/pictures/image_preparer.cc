@@ -3,10 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <atomic>
-#include <future>
 #include <memory>
-#include <thread>
+#include <set>
 #include <utility>
 
 #include "eval/pictures/prepared_file.h"
@@ -15,7 +13,6 @@ namespace muster::eval {
 namespace {
 
 constexpr uint64_t kMaxPixelsInWork = 3 * kMaxImagePixels;
-constexpr size_t kMaxPreparingThreads = 16;
 
 // The bytes that grown images may take. A chat template adds to the text later, such as the tools.
 size_t room_for_images(size_t text_bytes) {
@@ -23,30 +20,21 @@ size_t room_for_images(size_t text_bytes) {
   return kMaxImageBytes - std::min(kMaxImageBytes, 2 * text_bytes + kTemplateBytes);
 }
 
-// Calls `work` with each index. Returns the error of the lowest index that fails.
-Status for_each_index(size_t count, size_t max_threads, const std::function<Status(size_t)>& work) {
-  std::vector<Status> outcomes(count);
-  std::atomic<size_t> next = 0;
-  const auto take_turns = [&] {
-    for (size_t index = next++; index < count; index = next++) {
-      outcomes[index] = work(index);
-      if (!outcomes[index]) next = count;
-    }
-  };
-  const size_t threads = std::min({count, max_threads, kMaxPreparingThreads,
-                                   static_cast<size_t>(std::thread::hardware_concurrency())});
-  std::vector<std::future<void>> others;
-  while (others.size() + 1 < threads) others.push_back(std::async(std::launch::async, take_turns));
-  take_turns();
-  for (std::future<void>& other : others) other.get();
-  const auto failed = std::ranges::find(outcomes, false, &Status::has_value);
-  return failed == outcomes.end() ? Status() : *failed;
-}
-
 }  // namespace
 
-ImagePreparer::ImagePreparer()
-    : keep_([file = BlobFile()](const std::string& bytes) mutable { return file.add(bytes); }) {}
+ImagePreparer::Keep ImagePreparer::in_temporary_file() {
+  return [file = BlobFile()](const std::string& bytes) mutable { return file.add(bytes); };
+}
+
+Status ImagePreparer::one_by_one(size_t count, size_t /*max_threads*/, const Work& work) {
+  for (size_t index = 0; index < count; ++index) MUSTER_TRY_STATUS(work(index));
+  return {};
+}
+
+size_t ImagePreparer::reduced_count() const {
+  const auto is_reduced = [](const auto& entry) { return entry.second.is_reduced; };
+  return static_cast<size_t>(std::ranges::count_if(known_, is_reduced));
+}
 
 Status ImagePreparer::prepare(std::span<const Prompt> prompts, const Locate& locate) {
   struct NewImage {
@@ -64,7 +52,7 @@ Status ImagePreparer::prepare(std::span<const Prompt> prompts, const Locate& loc
     }
   }
   const auto for_each_image = [&](size_t threads, const auto& work) {
-    return for_each_index(fresh.size(), threads, [&](size_t index) {
+    return for_each_(fresh.size(), threads, [&](size_t index) {
       const NewImage& image = fresh[index];
       return work(*image.source, *image.known).map_error([&](const Error& error) {
         return error.in(locate(image.prompt, image.source));
@@ -84,7 +72,7 @@ Status ImagePreparer::prepare(std::span<const Prompt> prompts, const Locate& loc
   MUSTER_TRY_STATUS(for_each_image(
       kMaxPixelsInWork / largest, [this](const Image& source, Known& known) -> Status {
         MUSTER_TRY(known.prepared,
-                   convert(source, std::max<size_t>(source.size, room_for_images(0))));
+                   convert(source, std::max<size_t>(source.size, room_for_images(0)), known));
         return {};
       }));
   for (size_t i = 0; i < prompts.size(); ++i) {
@@ -94,7 +82,7 @@ Status ImagePreparer::prepare(std::span<const Prompt> prompts, const Locate& loc
   return {};
 }
 
-Result<Image> ImagePreparer::convert(const Image& source, size_t max_bytes) {
+Result<Image> ImagePreparer::convert(const Image& source, size_t max_bytes, Known& known) const {
   MUSTER_TRY(const std::string bytes, source.read());
   MUSTER_TRY(PreparedFile file, prepare_file(bytes, max_bytes));
   if (file.bytes == bytes) return source;
@@ -102,8 +90,7 @@ Result<Image> ImagePreparer::convert(const Image& source, size_t max_bytes) {
   // Removing metadata again is cheap, and spares the disk a copy of every photo.
   BlobReader reader = [source] { return source.read().map(without_metadata); };
   if (file.change != PreparedFile::Change::kOnlyMetadata) {
-    const std::lock_guard lock(mutex_);
-    if (file.change == PreparedFile::Change::kReduced) reduced_.insert(source.digest);
+    known.is_reduced |= file.change == PreparedFile::Change::kReduced;
     MUSTER_TRY(reader, keep_(std::move(file.bytes)));
   }
   image.reader = std::make_shared<const BlobReader>(std::move(reader));
@@ -146,7 +133,7 @@ Status ImagePreparer::replace_images(const Prompt& prompt) {
     Image& prepared = chosen[digest];
     if (growth <= spare || prepared.size <= source.size) continue;
     const size_t share = (prepared.size - source.size) * spare / growth;
-    MUSTER_TRY(prepared, convert(source, source.size + share));
+    MUSTER_TRY(prepared, convert(source, source.size + share, known_.at(digest)));
   }
   for (Image& image : *prompt.images) {
     const Digest name = image.name();

@@ -36,7 +36,7 @@ class RealImages(PoolTest):
         self.env = WITH_LM_EVAL | WITH_TRANSFORMERS | {"XDG_STATE_HOME": str(state)}
         settings = ("--model_args", 'processor_args={"do_image_splitting":false}', "--gen_kwargs", "max_gen_toks=12")
         done = self.succeed("run", "--local", MODEL, "--tasks", self.write("words.jsonl", rows), *settings, "--json")
-        self.assertIn("3 images, not sent anywhere", done.stderr)
+        self.assertIn("3 images, sent to no pool or server", done.stderr)
         lines = [json.loads(line) for line in done.stdout.splitlines()]
         job = lines[0]["job"]
         self.assertEqual(lines[-1]["results"]["results"]["words"]["muster_acc,contains"], 1)
