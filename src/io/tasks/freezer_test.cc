@@ -24,11 +24,14 @@ class MemoryPages final : public PageServer {
   Result<pb::MissingPagesReply> missing(const pb::MissingPages& asked) override {
     MUSTER_TRY_STATUS(state);
     pb::MissingPagesReply reply;
-    *reply.mutable_digests() = asked.digests();
+    for (const std::string& digest : asked.digests()) {
+      if (!pages.contains(digest)) reply.add_digests(digest);
+    }
     return reply;
   }
   Result<pb::PutPageReply> put(const pb::PutPage& asked) override {
     pages[asked.digest()] = asked.packed();
+    for (const pb::PutPage::Further& page : asked.further()) pages[page.digest()] = page.packed();
     return pb::PutPageReply();
   }
   Result<pb::GetPageReply> get(const pb::GetPage& asked) override {
@@ -184,18 +187,28 @@ TEST_F(FreezerTest, AnUploadIsSharedOnlyByItsOwnerAndWithoutModelDefaults) {
   EXPECT_FALSE(freeze_shared(command));
 }
 
-TEST_F(FreezerTest, TasksAreFreedUnlessHeldOrRecent) {
+TEST_F(FreezerTest, BuiltTasksAreFreedUnlessHeldOrRecent) {
+  const auto build = [](int64_t number) {
+    roles::FreezeRequests command = built_in("piqa");
+    command.row.mutable_request()->set_limit(number + 2);
+    return command;
+  };
+  const auto held = freeze_shared(build(0));
+  ASSERT_TRUE(held && freeze_shared(build(1)));
+  for (size_t i = 0; i < SharedTasks::kMaxRecent; ++i)
+    ASSERT_TRUE(freeze_shared(build(static_cast<int64_t>(i) + 2)));
+  data.state = fail(Code::kTryLater, "the Hub is unreachable");
+  EXPECT_FALSE(freeze_shared(build(1)));
+  EXPECT_TRUE(freeze_shared(build(2)));
+  EXPECT_TRUE(freeze_shared(build(0)));
+}
+
+TEST_F(FreezerTest, AnUploadIsFreedWithItsLastJob) {
   const roles::FreezeRequests running = upload({{"", "running"}}), ended = upload({{"", "ended"}});
   const auto held = freeze_shared(running);
   ASSERT_TRUE(held && freeze_shared(ended));
-  roles::FreezeRequests recent;
-  for (size_t i = 0; i < SharedTasks::kMaxRecent; ++i) {
-    recent = upload({{"", std::to_string(i)}});
-    ASSERT_TRUE(freeze_shared(recent));
-  }
   server.pages.clear();
   EXPECT_FALSE(freeze_shared(ended));
-  EXPECT_TRUE(freeze_shared(recent));
   EXPECT_TRUE(freeze_shared(running));
 }
 

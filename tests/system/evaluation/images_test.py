@@ -1,8 +1,10 @@
 """A tiny checkpoint answers questions with images on a pool (docs/reference/images.md)."""
 # ctest: LABELS needs.torch
 
+import contextlib
 import hashlib
 import json
+import os
 import sqlite3
 import subprocess
 import unittest
@@ -15,6 +17,7 @@ from tests.support.chat_pool import LM_EVAL_PYTHON
 from tests.support.pictures import data_url, png, png_of, with_metadata
 from tests.support.programs import ENGINE, NEOX, ROOT, WITH_LM_EVAL, WITH_TRANSFORMERS
 from tests.support.test_cases import PagesTest
+from tests.support.waiting import eventually
 
 # The second needs a grant in fragments, and the third exceeds an envelope.
 FILES = [with_metadata(png(1), "a secret"), png(2, side=320), with_metadata(png(3, side=700), "a secret"), png(4)]
@@ -90,6 +93,15 @@ class Images(PagesTest):
             name = hashlib.sha256(FILES[0]).hexdigest()
             urllib.request.urlopen(f"http://{self.address_of_pages}/api/v1/jobs/{job}/runs/1/images/{name}")
         self.assertEqual(refused.exception.code, 403)
+        eventually(lambda: not self.has_copy_of(FILES[1]), "the coordinator keeps the images of ended jobs")
+
+    def has_copy_of(self, file):
+        """Its temporary files have no names."""
+        for link in Path(f"/proc/{self.coordinator.process.pid}/fd").iterdir():
+            with contextlib.suppress(OSError):
+                if os.readlink(link).endswith("(deleted)") and file in link.read_bytes():
+                    return True
+        return False
 
     def replaces_one_image(self, rows):
         self.write("own.jsonl", rows[3:])
