@@ -155,9 +155,9 @@ eval::files::ColumnUse column_use_of(const RunFlags& flags) {
 
 // As in eval::files::ImageUse.
 std::string image_receivers_of(const RunPlan& plan) {
-  const std::string of_model = plan.served      ? "the server at " + plan.served->url.authority()
-                               : runs_locally() ? ""
-                                                : kPoolAsReceiver;
+  std::string of_model = plan.served      ? "the server at " + plan.served->url.authority()
+                         : runs_locally() ? ""
+                                          : kPoolAsReceiver;
   const std::string of_judge = plan.scorer.image_receivers();
   if (of_judge.empty() || of_judge == of_model) return of_model;
   return of_model.empty() ? of_judge : of_model + ", and " + of_judge;

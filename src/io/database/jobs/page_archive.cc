@@ -121,7 +121,8 @@ Result<std::map<std::string, SentPage>> checked_pages_of(const pb::PutPage& aske
   size_t bytes = 0;
   const auto add = [&](const auto& page) -> Status {
     MUSTER_TRY(const Digest digest, Digest::from_bytes(page.digest()));
-    if ((bytes += page.packed().size()) > kMaxPackedPageBytes) {
+    bytes += page.packed().size();
+    if (bytes > kMaxPackedPageBytes) {
       return fail(Code::kDataLoss, "the call has " + std::to_string(bytes) +
                                        " bytes of pages; the limit is " +
                                        std::to_string(kMaxPackedPageBytes));
