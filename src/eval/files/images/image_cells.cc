@@ -105,7 +105,7 @@ Result<Image> load_image(const ImageReference& reference, bool is_confined, Imag
   MUSTER_TRY(
       const std::string bytes,
       reader ? reader() : decode_inline_image(reference.value.get_ref<const std::string&>()));
-  const Image image = image_of(bytes, reader);
+  Image image = image_of(bytes, reader);
   if (reader || sources.images.contains(image.digest)) return image;
   MUSTER_TRY(reader, sources.decoded.add(bytes));
   return Image{image.digest, image.size, std::make_shared<const BlobReader>(std::move(reader))};
