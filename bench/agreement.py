@@ -74,6 +74,7 @@ def get(url: str) -> Any:
 
 def votes_of(pool: Any, job: str, tasks: str, items: int) -> list[dict[str, Any]]:
     """All votes of the job, from the website's API."""
+    pool.muster("publish", "--scores", job)
     address = f"127.0.0.1:{free_port()}"
     database = os.path.join(pool.server.state, "server.db")
     pool.start("website", "--listen", address, "--database", database).wait_for(address)

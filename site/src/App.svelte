@@ -3,6 +3,8 @@
   import Footer from './parts/frame/Footer.svelte';
   import Header from './parts/frame/Header.svelte';
   import Keys from './parts/frame/Keys.svelte';
+  import MoveToTls from './parts/account/MoveToTls.svelte';
+  import { kIsOpenNetwork, needs_tls } from './lib/access/transport.ts';
   import NeedsSignIn from './parts/account/NeedsSignIn.svelte';
   import { place, scroll_back, take_scroll } from './lib/router.svelte.ts';
   import { match } from './routes.ts';
@@ -72,6 +74,8 @@
     <h1>This page could not be loaded</h1>
     <p class="second">The server is unavailable, or it was upgraded after you opened this tab.</p>
     <p><button onclick={() => location.reload()}>Reload</button></p>
+  {:else if kIsOpenNetwork && needs_tls(place.path, location.hash)}
+    {#key place.path}<MoveToTls />{/key}
   {:else if must_sign_in}
     {#key place.path}
       <NeedsSignIn title="Sign in" why="This pool is private. Sign in to see its runs, machines and leaderboard." />

@@ -5,6 +5,7 @@ import type { Page } from 'playwright-core';
 import type { Schemas } from '../src/lib/api.ts';
 import type { ReportData } from '../src/report/data.ts';
 import { at, base, finish, focused, run, shown, start_server, stop_server, test, until } from './acting.ts';
+import './acts_of_the_pool.ts';
 import { axe, broken_words, settled, visible_answers } from './browser.ts';
 import { hex, kDropped, kHostile, kOfPlugin, kOwnFile, kWithGroups } from './fixtures.ts';
 import { experiment_id } from './fixtures_experiments.ts';
@@ -811,12 +812,12 @@ for (const url of [`/viewer/experiments/${experiment_id('models')}`, `/viewer/ex
 await test('a report has names, groups and the answers that changed, and its statistics on request', '', async (page) => {
   const summary = (await (await page.request.get(`${base}/api/v1/summary?a=${run_word(5)}&b=${run_word(7)}&group_by=topic`)).json()) as Schemas['Summary'];
   const answer = (right: boolean) => ({ right, has_verdict: true, text: { right, marked: { before: right ? 'Paris' : 'Lyon', answer: '', after: '' } } });
-  const question = (id: number, has_changed: boolean) => ({ id, question: `<image:${hex(id, 64)}>Capital of France?`, choices: [], target: 'Paris', columns: [], has_changed, answers: [answer(true), answer(!has_changed)] });
+  const question = (id: number, has_changed: boolean) => ({ id, question: `<image:${hex(id, 64)}>Capital of France?`, whole: '', choices: [], target: 'Paris', columns: [], has_changed, answers: [answer(true), answer(!has_changed)] });
   const data: ReportData = {
     version: '1', gate: '', summary, scores: [], series: [], warnings: [], left_out: [],
     runs: summary.models.map(({ name, model }, i) => ({ label: name, model, commit: '', dtype: '', job: hex(i, 16), run: 1, state: 'done', settings: {}, notes: [], metrics: [] })),
     comparisons: [{ task: 'tinyMMLU', sentence: 'B answers 16 fewer (p = 0.01).', metric: 'acc', settings_difference: '', by_loglikelihood: false, difference: -0.16, interval: null, counts: null, notes: [] }],
-    answers: [{ task: 'tinyMMLU', runs: [0, 1], total: 2, questions: [question(0, false), question(1, true)] }],
+    answers: [{ task: 'tinyMMLU', runs: [0, 1], total: 2, questions: [question(0, false), question(1, true)], groups: [] }], images: {},
   };
   const body = fs.readFileSync(new URL('../dist/report.html', import.meta.url), 'utf8').replace('REPORT_DATA', () => JSON.stringify(data).replaceAll('<', '\\u003c'));
   await page.route('**/report', (route) => route.fulfill({ contentType: 'text/html', body }));
@@ -957,7 +958,7 @@ await test('uploads: reported metrics are marked as not checked', 'user=lender',
 });
 await test('uploads: a cell of the confusion matrix opens its answers, and an item keeps the filter', 'user=lender', async (page) => {
   await shown(page, run(kOwnFile));
-  await page.getByText('The 10 most confused of 12 labels.').waitFor();
+  await page.getByText('The 10 lowest of 12 labels').waitFor();
   await page.getByRole('button', { name: 'Show the whole matrix' }).click();
   const matrix = page.getByRole('table', { name: 'Confusion matrix' });
   await matrix.getByRole('rowheader', { name: kHostile.markup }).waitFor();

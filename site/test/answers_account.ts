@@ -14,7 +14,7 @@ const session = (s: fx.Scenario) => {
   return { user, csrf: user ? 'csrf-of-the-stand-in' : null, expires_at_ms: user ? fx.kNow + 30 * kDay : null };
 };
 const token = { id: 't1', name: 'ci', prefix: 'muster_x7k1Zp3vVw', used: 3, used_at_ms: fx.kNow - 7_200_000, created_at_ms: fx.kNow - 40 * kDay, expires_at_ms: fx.kNow + 60 * kDay, revoked_at_ms: null };
-const join_token = (i: number, state: string) => ({ id: `j${i}`, prefix: 'muster_x7k' + i, role: 'worker', owner: { name: 'Ada' }, uses: 1, used: state === 'used' ? 1 : 0, machines: state === 'used' ? [fx.hex(3, 16)] : [], created_at_ms: fx.kNow - 60_000, expires_at_ms: fx.kNow + kDay, revoked_at_ms: null, state });
+const join_token = (i: number, state: string) => ({ id: `j${i}`, prefix: 'muster_x7k' + i, role: 'worker', owner: { name: 'Ada' }, uses: 1, used: state === 'used' ? 1 : 0, machines: state === 'used' ? [fx.hex(3, 16)] : [], created_at_ms: fx.kNow - 60_000, expires_at_ms: fx.kNow + kDay, revoked_at_ms: null, state, name: 'Ada’s laptop in the basement', gives_access: true });
 const commands = [
   { kind: 'docker', command: 'docker run -d --restart=unless-stopped -e MUSTER_TOKEN=muster_x7k1Zp3vVwqgJ0s5 $(docker run --rm --gpus=all muster-worker:0.10.0 --version > /dev/null 2>&1 && echo --gpus=all) muster-worker:0.10.0 worker --status_port 8787 --ip pool.example --port 30000' },
   { kind: 'program', command: 'MUSTER_TOKEN=muster_x7k1Zp3vVwqgJ0s5 muster worker --ip pool.example --port 30000' }];

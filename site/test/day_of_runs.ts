@@ -41,7 +41,7 @@ try {
   await check_page();
   await last.getByRole('link').click();
   await page.getByRole('heading', { name: 'Items' }).waitFor();
-  await page.getByRole('region', { name: 'Summary' }).getByText(/^large .* small/).waitFor();
+  await page.getByRole('region', { name: 'Verdict' }).getByText(/^large .* small/).waitFor();
 
   await open_experiment('<b>50%_of|it');
   await page.getByText('--tasks choices.csv,topics.csv').waitFor();

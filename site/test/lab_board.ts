@@ -17,7 +17,7 @@ async function check_page(): Promise<void> {
 
 try {
   await page.goto(`${base}/leaderboard`);
-  await page.getByText('9 runs of mc, sums.').waitFor();
+  await page.getByText('No public run has finished.').waitFor();
   await check_page();
   await page.locator('main').getByRole('link', { name: 'Sign in' }).click();
   await page.getByLabel('Name or email').fill(name);

@@ -177,6 +177,7 @@ export const kViews: View[] = [
   { name: 'account-token-made', url: '/account/tokens', pool: 'user=lender', does: async (page) => { await page.getByLabel('Name', { exact: true }).fill('ci'); await click('Create token')(page); await page.waitForSelector('pre.command'); } },
   { name: 'account-signed-out', url: '/account' },
   ...['machines', 'jobs', 'users', 'tokens', 'mail', 'audit', 'health'].map((tab) => ({ name: `operator-${tab}`, url: `/operator/${tab}`, pool: 'user=operator' })),
+  { name: 'operator-all-tokens', url: '/operator/tokens?all=true', pool: 'user=operator' },
   { name: 'operator-unconfirmed', url: '/operator/users?unconfirmed=true', pool: 'user=operator' },
   { name: 'operator-start', url: '/', pool: 'user=operator&machines=6&queued=yes' },
   { name: 'operator-nothing', url: '/operator', pool: 'user=operator&machines=3' },

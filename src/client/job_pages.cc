@@ -5,6 +5,7 @@
 #include "base/cause.h"
 #include "client/outage.h"
 #include "eval/generation_settings.h"
+#include "eval/pictures/prepared_file.h"
 #include "eval/tasks/kl_divergence.h"
 #include "eval/thinking.h"
 #include "eval/values/tool_calls.h"
@@ -136,6 +137,12 @@ Result<eval::TaskData> read_run_task(PoolClient& pool, const pb::JobRow& row,
                                      const pb::TaskResult& task) {
   return wire::read_run_items(row, task.task(), static_cast<size_t>(task.items()),
                               task.task_digest(), page_reader(pool, row));
+}
+
+Result<std::string> read_run_thumbnail(PoolClient& pool, const pb::JobRow& row,
+                                       const Digest& name) {
+  return wire::read_run_image(row, name, page_reader(pool, row), wire::TextAccess::kAll)
+      .and_then(eval::thumbnail_of);
 }
 
 Result<eval::ImageMap> read_run_images(PoolClient& pool, const pb::JobRow& row) {

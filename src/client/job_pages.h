@@ -40,4 +40,7 @@ Result<eval::ImageMap> read_run_images(PoolClient& pool, const pb::JobRow& row);
 // The stored configuration of each task, by name. Empty if there is none or it cannot be read.
 Json read_task_configs(PoolClient& pool, const pb::JobRow& row);
 
+// As eval::thumbnail_of(), of the run's image with this eval::Image::name().
+Result<std::string> read_run_thumbnail(PoolClient& pool, const pb::JobRow& row, const Digest& name);
+
 }  // namespace muster::client

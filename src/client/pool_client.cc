@@ -653,6 +653,13 @@ Result<pb::RemoveMachineReply> PoolClient::trust_machine(const pb::TrustMachine&
       [&](auto& stub, auto* context, auto* out) { return stub.TrustMachine(context, asked, out); });
 }
 
+Status PoolClient::set_account(const pb::SetAccount& asked) {
+  return call_to_change<pb::SetAccountReply>([&](auto& stub, auto* context, auto* out) {
+           return stub.SetAccount(context, asked, out);
+         })
+      .map([](const auto&) {});
+}
+
 Result<pb::RevokeTokenReply> PoolClient::revoke_token(const std::string& id) {
   pb::RevokeToken request;
   request.set_id(id);

@@ -119,6 +119,7 @@ class PoolClient {
   Result<pb::RevokeTokenReply> trust_token(const pb::TrustToken& asked);
   Result<pb::RemoveMachineReply> trust_machine(const pb::TrustMachine& asked);
   Result<pb::RevokeTokenReply> revoke_token(const std::string& id);
+  Status set_account(const pb::SetAccount& asked);
 
   // Follows a job until it is over or `visit` returns false, which sees every change once.
   // kUnavailable when the line broke or fell silent meanwhile: call it again. kPermission: its

@@ -90,6 +90,25 @@ std::string alternative_names(const std::string& machine, const pb::Holder& hold
 
 }  // namespace
 
+Result<Credentials> make_website_certificate(const std::vector<std::string>& hosts, int64_t now) {
+  std::string names = "DNS:localhost";
+  for (const std::string& host : hosts) {
+    ASN1_OCTET_STRING* address = a2i_IPADDRESS(host.c_str());
+    names += (address != nullptr ? ",IP:" : ",DNS:") + host;
+    ASN1_OCTET_STRING_free(address);
+  }
+  MUSTER_TRY(const auto key, new_key());
+  MUSTER_TRY(const auto made, sign({.key = key.get(),
+                                    .name = "muster website",
+                                    .from = now - kClockSlack,
+                                    .until = now + 10 * kYear,
+                                    .basic = "critical,CA:FALSE",
+                                    .purpose = "serverAuth",
+                                    .names = names},
+                                   nullptr, key.get()));
+  return Credentials{openssl::to_pem(made.get()), openssl::to_pem(key.get())};
+}
+
 struct Authority::Held {
   openssl::Certificate certificate;
   openssl::Key key;

@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.h"
 #include "wire/pool_role.h"
@@ -17,6 +18,10 @@ constexpr const char* kServerName = "server.muster";
 struct Credentials {
   std::string certificate, key;
 };
+
+// A self-signed certificate for a website that is reached at these host names or IP addresses. It
+// holds for ten years, because a new one makes every browser warn again.
+Result<Credentials> make_website_certificate(const std::vector<std::string>& hosts, int64_t now);
 
 // The authority of one pool: whoever has a certificate of it is in. ECDSA P-256, since that lets
 // gRPC 1.51 be held to TLS 1.3. Its const methods may be called by several threads. About 0.3 ms a

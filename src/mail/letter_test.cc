@@ -72,7 +72,7 @@ TEST(Letters, ARunThatIsDoneSaysItsValuesAtOnce) {
             std::string::npos)
       << text;
   EXPECT_NE(text.find("https://pool.example.org/jobs/2cb53590459b3de8/2\n"), std::string::npos);
-  EXPECT_NE(text.find("/unsubscribe?token=u1.job_done.mac\n"), std::string::npos);
+  EXPECT_NE(text.find("/unsubscribe#token=u1.job_done.mac\n"), std::string::npos);
 }
 
 TEST(Letters, UploadedTaskNamesAreMarkedAndStayText) {

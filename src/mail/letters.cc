@@ -74,6 +74,11 @@ std::string tasks_of(const Json& fact) {
   if (get_or_null(fact, "uploaded") != true) return names;
   return (tasks.size() == 1 ? "the uploaded task " : "the uploaded tasks ") + names;
 }
+// "baseline (gpt2)", if the run has a name.
+std::string named_model(const Json& fact) {
+  const std::string name = text(fact, "run_name");
+  return name.empty() ? text(fact, "model") : name + " (" + text(fact, "model") + ")";
+}
 Link page_of_run(const Json& fact) {
   const std::string job = text(fact, "job");
   return {"Run " + std::to_string(number(fact, "run")) + " of job " + short_id(job),
@@ -97,9 +102,9 @@ struct Said {
 // ---- Runs: job, run, model, tasks; who ran it reads it.
 
 // With table: rows of text, the head first; classes: sentences about it; scores: of each task its
-// main one, as "acc 0.1600".
+// main one, as "acc 16.0%".
 Said job_done(const Json& fact, const Site&) {
-  const std::string what = text(fact, "model") + " on " + tasks_of(fact);
+  const std::string what = named_model(fact) + " on " + tasks_of(fact);
   std::vector<Part> parts{what + " is done."};
   if (Table table = table_of(get_or_null(fact, "table")); table.size() > 1) {
     parts.emplace_back(std::move(table));
@@ -112,14 +117,14 @@ Said job_done(const Json& fact, const Site&) {
 }
 // With reason.
 Said job_failed(const Json& fact, const Site&) {
-  return {"Failed: " + text(fact, "model") + ": " + text(fact, "reason"),
-          {text(fact, "model") + " on " + tasks_of(fact) + " failed: " + text(fact, "reason"),
+  return {"Failed: " + named_model(fact) + ": " + text(fact, "reason"),
+          {named_model(fact) + " on " + tasks_of(fact) + " failed: " + text(fact, "reason"),
            page_of_run(fact)}};
 }
 // With reason, since_ms.
 Said job_waiting(const Json& fact, const Site&) {
-  return {"Waiting: " + text(fact, "model") + ": " + text(fact, "reason"),
-          {text(fact, "model") + " on " + tasks_of(fact) + " has been waiting since " +
+  return {"Waiting: " + named_model(fact) + ": " + text(fact, "reason"),
+          {named_model(fact) + " on " + tasks_of(fact) + " has been waiting since " +
                moment(fact, "since_ms") + ": " + text(fact, "reason"),
            page_of_run(fact)}};
 }
@@ -144,7 +149,8 @@ Said machine_back(const Json& fact, const Site&) {
           {what + ". It had been offline since " + moment(fact, "since_ms") + ".",
            page_of_machine(fact)}};
 }
-// With what: "quarantined" or "drained"; reason; outvoted: on how many items, if it is for that.
+// With what: "quarantined", "drained" or "removed"; reason; outvoted: on how many items, if it is
+// for that.
 Said machine_quarantined(const Json& fact, const Site&) {
   const int64_t outvoted = number(fact, "outvoted");
   const std::string reason = text(fact, "reason"), name = name_of_machine(fact),
@@ -155,6 +161,10 @@ Said machine_quarantined(const Json& fact, const Site&) {
                        short_id(text(fact, "machine")) +
                        "'. Check its memory and GPU driver first.");
   }
+  if (text(fact, "what") == "removed")
+    parts.emplace_back(
+        "Its earlier votes no longer count. It can join again only after an operator has pardoned "
+        "it.");
   parts.emplace_back(page_of_machine(fact));
   return {outvoted > 0 ? name + " was outvoted on " + counted(outvoted, "item") : what,
           std::move(parts)};
@@ -320,7 +330,7 @@ Letter compose(std::string_view kind, const std::vector<Json>& facts, const Site
   }
   letter.end.emplace_back(composer.why);
   if (!unsubscribe.empty()) {
-    letter.end.emplace_back(Link{"Unsubscribe", "/unsubscribe?token=" + unsubscribe});
+    letter.end.emplace_back(Link{"Unsubscribe", "/unsubscribe#token=" + unsubscribe});
     letter.end.emplace_back(Link{"Notification settings", "/account/notifications"});
   }
   return letter;

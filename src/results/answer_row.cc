@@ -1,6 +1,7 @@
 #include "results/answer_row.h"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 #include "eval/metric.h"
@@ -13,6 +14,7 @@
 #include "wire/results/document_count.h"
 #include "wire/results/grades.h"
 #include "wire/results/leading_metric.h"
+#include "wire/results/metric_traits.h"
 #include "wire/results/partial_result.h"
 
 namespace muster::results {
@@ -107,6 +109,8 @@ void add_row_response(const eval::Item& item, const pb::ItemResult& answer, Answ
 void add_row_verdict(const eval::Scoring& scoring, const pb::TaskResult& result,
                      const pb::ItemResult& answer, const pb::Metric* metric, AnswerRow& row) {
   if (metric != nullptr) row.score = stored_value(*metric, answer);
+  row.is_share = metric == nullptr || !row.score || wire::is_share_score(result, *metric) ||
+                 (metric->traits().is_proportion() && !metric->traits().lower_is_better());
   const bool is_leading = metric == wire::leading_metric(result);
   if (answer.has_grade() && (is_leading || metric->traits().is_of_scorer())) {
     row.grade = answer.grade();
@@ -131,6 +135,11 @@ std::string choice_label(size_t index) {
   constexpr size_t kLetters = 26;
   return index < kLetters ? std::string(1, static_cast<char>('A' + index))
                           : std::to_string(index + 1);
+}
+
+std::string credit_text(double score, bool is_share) {
+  if (!std::isfinite(score) || (is_share && (score == 0 || score == 1))) return "";
+  return wire::score_text(score, is_share);
 }
 
 bool has_right_answers(const eval::Scoring& scoring, const pb::TaskResult& result) {
@@ -227,12 +236,14 @@ Result<AnswerDocument> read_answer_document(AnswerSource& source, const std::str
                                             size_t from, size_t to) {
   AnswerDocument document;
   DocumentMetrics metrics(source.task.scoring, source.result);
+  if (!source.frame) source.frame = question_frame(source.task.items, to - from);
   for (size_t i = from; i < to; ++i) {
     const eval::Item item = source.task.items[i];
     MUSTER_TRY(const pb::ItemResult* answer, source.answers.at(i, item.requests.size()));
     document.samples.push_back(
         answer_row(source.task.scoring, source.result, item, *answer, metric));
     document.samples.back().item = i;
+    if (i == from) document.samples.back().listed = ListedQuestion(item, *source.frame);
     metrics.add(item, *answer);
   }
   document.metrics = metrics.by_key();

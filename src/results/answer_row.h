@@ -10,6 +10,7 @@
 #include "base/json.h"
 #include "base/result.h"
 #include "eval/task_data.h"
+#include "results/listed_question.h"
 #include "wire/pb.h"
 #include "wire/results/item_cursor.h"
 
@@ -23,11 +24,16 @@ std::string choice_label(size_t index);
 // Whether the task's main metric calls each item right or wrong.
 bool has_right_answers(const eval::Scoring& scoring, const pb::TaskResult& result);
 
+// An answer's score as every view writes it: "64.0%" for a share, and else the number. It is empty
+// for a share of 0 or 1, which reads as wrong or right.
+std::string credit_text(double score, bool is_share);
+
 struct AnswerRow {
   size_t item = 0;  // Its index in the task.
   int64_t doc_id = 0;
-  std::string question;               // As eval::ItemQuestion::shown().
-  Json columns;                       // As in eval::Item.
+  std::string question;   // As eval::ItemQuestion::shown().
+  ListedQuestion listed;  // answer_row() leaves it empty, because it depends on the task.
+  Json columns;           // As in eval::Item.
   std::vector<std::string> choices;   // Empty unless it is a multiple-choice question.
   std::vector<size_t> right_choices;  // Empty if they are not known.
   std::string target;                 // The right choices' texts, or the reference. May be empty.
@@ -52,6 +58,10 @@ struct AnswerRow {
   std::optional<bool> is_right;
   pb::Grade grade;
   std::optional<double> score;
+  bool is_share = true;  // The metric lies between 0 and 1, and higher is better.
+
+  // As credit_text(). Empty without a score.
+  [[nodiscard]] std::string credit() const { return score ? credit_text(*score, is_share) : ""; }
 
   // `target` and `response`, but a choice has its label, as in "B. Paris".
   [[nodiscard]] std::string labelled_target() const;
@@ -74,10 +84,13 @@ struct AnswerSource {
   eval::TaskData task;
   pb::TaskResult result;
   wire::ItemCursor answers;
+  // A small JPEG or PNG file of the image with this eval::Image::name(). May be null.
+  std::function<Result<std::string>(const Digest&)> read_thumbnail{};
+  std::optional<QuestionFrame> frame{};  // read_answer_document() finds it when it first needs it.
 };
 
 struct AnswerDocument {
-  std::vector<AnswerRow> samples;  // At least one.
+  std::vector<AnswerRow> samples;  // At least one. Only the first has AnswerRow::listed.
   Json metrics;                    // As DocumentMetrics::by_key().
 };
 

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/digest.h"
 #include "base/name_key.h"
 #include "base/printable.h"
 #include "eval/files/column_path.h"
@@ -194,6 +195,12 @@ std::string column_value_text(const Json& cell) {
 std::string value_label(const std::string& value) {
   constexpr size_t kMaxLabelBytes = 80;
   return value.empty() ? "(empty)" : printable(value, kMaxLabelBytes);
+}
+
+std::string group_key(const std::string& value) {
+  constexpr size_t kHashDigits = 8;
+  const std::string label = value_label(value);
+  return label == value ? label : label + " #" + sha256(value).hex().substr(0, kHashDigits);
 }
 
 Result<ColumnCells> read_column(size_t documents, const std::function<Json(size_t)>& columns_of,

@@ -37,6 +37,9 @@ std::string column_value_text(const Json& cell);
 // Such a text as people read it. It is printable, and "(empty)" for an empty cell.
 std::string value_label(const std::string& value);
 
+// Names a value in a link. It is value_label(), with a hash if that is not the value itself.
+std::string group_key(const std::string& value);
+
 // `documents` is the number of rows, and `columns_of` gives one as eval::Item::columns. `name` may
 // be a path, and its letter case and punctuation do not matter. Equal numbers and equal Unicode
 // texts are one value. If the name ends with "[]", a cell is a list of tags, or a text with tags

@@ -112,7 +112,7 @@ Json public_settings(const pb::JobRow& run) {
     const std::string tag = wire::hidden_prompt(words);
     settings[kPromptSetting] = Json::array({tag, run.shows_private_options() ? words : tag});
   }
-  if (!wire::has_owner_texts(run)) return settings;
+  if (!wire::has_owner_texts(run) && !run.has_published_scores()) return settings;
   for (const wire::JobOption& option : wire::kJobOptions) {
     if (!option.is_private || !settings.contains(option.key)) continue;
     Json& value = settings[option.key];

@@ -22,12 +22,6 @@ namespace {
 // A coordinator says how many items there were; of more a double has not all digits.
 constexpr int64_t kMostCounted = int64_t{1} << 53;
 
-// Results do not record a metric's range, and its value does not show it: a BLEU of 0.5 is out of
-// 100. These parts of a name denote a share.
-constexpr auto kShareWords =
-    std::to_array<std::string_view>({"_acc_", "_accuracy_", "_exact_match_", "_em_", "_f1_",
-                                     "_precision_", "_recall_", "_pass@", "_maj@", "_muster_"});
-
 // Sampling without replacement has this share of the standard error with replacement.
 // Source: W. G. Cochran, Sampling Techniques, 3rd ed., 1977, sections 2.6 and 3.2.
 double finite_population_factor(const pb::TaskResult& task) {
@@ -37,17 +31,6 @@ double finite_population_factor(const pb::TaskResult& task) {
 }
 
 }  // namespace
-
-bool is_share_metric(const pb::TaskResult& task, const pb::Metric& metric) {
-  const std::string name = lower("_" + wire::split_metric_name(metric.name()).metric + "_");
-  const auto is_in_name = [&](std::string_view word) {
-    return name.find(word) != std::string::npos;
-  };
-  if (std::ranges::any_of(kShareWords, is_in_name)) return true;
-  // Only a proportion has pass@K beside its avg@K.
-  const std::string pass = eval::replace_all(metric.name(), "avg@", "pass@");
-  return pass != metric.name() && wire::find_metric(task.metrics(), pass) != nullptr;
-}
 
 std::optional<ScoreInterval> interval_of(const pb::TaskResult& task, const pb::Metric& metric) {
   const double score = metric.value();
@@ -70,7 +53,7 @@ std::optional<ScoreInterval> interval_of(const pb::TaskResult& task, const pb::M
   const double error = has_repeats ? metric.question_stderr() : metric.stderr();
   if (!(has_repeats || metric.has_stderr()) || !std::isfinite(error) || error < 0)
     return std::nullopt;
-  if (may_be_share && (is_proportion || is_share_metric(task, metric))) {
+  if (may_be_share && (is_proportion || wire::is_share_metric(task, metric))) {
     const eval::MeanShare share{score, error, count, task.items()};
     return ScoreInterval{eval::wilson_interval(share, wide), eval::wilson_interval(share, narrow),
                          true};

@@ -15,10 +15,6 @@ struct ScoreInterval {
   bool operator==(const ScoreInterval&) const = default;
 };
 
-// Whether the metric's name says that it lies between 0 and 1. Some tasks scale such a metric to
-// 100, so also look at its values.
-bool is_share_metric(const pb::TaskResult& task, const pb::Metric& metric);
-
 // The intervals of a metric of a task or group. A proportion gets Wilson's. Any other metric needs
 // a standard error. One that lies between 0 and 1 by its definition, such as avg@K of an accuracy,
 // then gets Wilson's at its effective sample size, and the rest get the normal interval. If rows

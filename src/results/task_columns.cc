@@ -12,6 +12,7 @@
 #include "eval/questions/question_key.h"
 #include "results/task_parts.h"
 #include "wire/results/grades.h"
+#include "wire/results/metric_traits.h"
 
 namespace muster::results {
 namespace {
@@ -158,6 +159,33 @@ void join_parts(TaskColumns parts, TaskColumns& columns) {
     if (same != columns.end()) own.cells.name += " (2)";
     columns.push_back(std::move(own));
   }
+}
+
+std::optional<double> score_in_group(const TaskColumn& column, size_t group, size_t document) {
+  const ColumnCells& cells = column.cells;
+  if (document >= cells.values.size()) return std::nullopt;
+  const auto place = std::ranges::find(cells.values[document], group);
+  if (place == cells.values[document].end()) return std::nullopt;
+  if (cells.own_scores.empty()) return column.scores.at(document);
+  return cells.own_scores[document][static_cast<size_t>(place - cells.values[document].begin())];
+}
+
+Json task_part_json(const TaskColumn& column) {
+  const wire::MetricName name = wire::split_metric_name(column.metric);
+  Json json{{"part", part_name(column.part)},
+            {"metric", name.metric},
+            {"filter", name.filter},
+            {"notes", column.cells.notes},
+            {"items", task_columns_json({&column, 1})[column.task][column.cells.name]["values"]},
+            {"confusions", Json::array()}};
+  for (Json& value : json["items"]) value["key"] = group_key(value["value"].get<std::string>());
+  for (const Confusion& cell : column.confusions) {
+    json["confusions"].push_back({{"cell", json["confusions"].size()},
+                                  {"target", cell.target},
+                                  {"answer", cell.answer.empty() ? Json() : Json(cell.answer)},
+                                  {"count", cell.items.size()}});
+  }
+  return json;
 }
 
 Json task_columns_json(std::span<const TaskColumn> columns) {

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -85,6 +86,13 @@ const TaskColumn* find_parts(std::span<const TaskColumn> columns, const std::str
 
 // Appends a task's parts to its columns. They replace a column that has their name and groups.
 void join_parts(TaskColumns parts, TaskColumns& columns);
+
+// A document's score in one group of a column, where a field or a tool has a score of its own. None
+// if the document is not in the group.
+std::optional<double> score_in_group(const TaskColumn& column, size_t group, size_t document);
+
+// The schema TaskPart of docs/openapi.json.
+Json task_part_json(const TaskColumn& column);
 
 // The results file's `muster.group_by`, or null if there is no column.
 Json task_columns_json(std::span<const TaskColumn> columns);

@@ -70,7 +70,8 @@ struct ReviseJob {
   std::vector<Owners> owners{};
   std::vector<uint32_t> removed{};  // These runs are erased.
   bool makes_private = false;       // All runs of the job, which are those in `owners`.
-  std::optional<bool> publishes{};  // Replaces JobRow.is_published of the runs in `owners`.
+  enum class Published : uint8_t { kNothing, kScores, kTexts };
+  std::optional<Published> publishes{};  // Replaces what the runs in `owners` had published.
   bool renames =
       false;  // A user has changed the names, so experiments follow. A submission has not.
 };

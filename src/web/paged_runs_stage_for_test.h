@@ -108,8 +108,10 @@ class PagedRunsStage : public AccountsStage {
     row.mutable_model()->set_commit("c1");
     return row;
   }
+  // Visitors see its scores, so that a test can show what they do not see of it.
   static pb::JobRow upload(const std::string& job) {
     pb::JobRow row = done_run(job);
+    row.set_has_published_scores(true);
     row.mutable_request()->set_manifest("set by save()");
     return row;
   }

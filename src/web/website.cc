@@ -7,6 +7,8 @@
 #include "base/digest.h"
 #include "io/unix_time.h"
 #include "web/accounts/request_keys.h"
+#include "web/accounts/session_cookie.h"
+#include "web/accounts/transport.h"
 #include "web/api/account_routes.h"
 #include "web/api/api.h"
 #include "web/downloads/download_reply.h"
@@ -82,7 +84,7 @@ Answer page_answer(Accounts& accounts, const Downloads& downloads, const Request
   if (request.method == "GET" || request.method == "HEAD") {
     auto download = download_reply(downloads, request);
     if (download) return *std::move(download);
-    return page_for(request, accounts.policy().view_key);
+    return page_for(request, accounts.policy().view_key, accounts.transport(request));
   }
   if (request.method == "POST" &&
       request.target.segments == std::vector<std::string>{"unsubscribe"}) {
@@ -113,7 +115,7 @@ Website::Website(Options options)
       downloads_(std::move(options.downloads)),
       watch_({.status = std::move(options.status),
               .archive = archive_,
-              .board = board_,
+              .boards = boards_,
               .events = events_,
               .on_news = options.on_news,
               .now_ms = io::unix_ms_now,
@@ -138,7 +140,7 @@ Result<std::unique_ptr<Website>> Website::open(Options options) {
 Status Website::listen(HttpServer::Options options, CurrentRules rules) {
   const auto routes =
       std::make_shared<const Routes>(api_routes({.archive = archive_,
-                                                 .board = board_,
+                                                 .boards = boards_,
                                                  .events = events_,
                                                  .kept = kept_,
                                                  .accounts = accounts_,
@@ -161,19 +163,29 @@ Status Website::listen(HttpServer::Options options, CurrentRules rules) {
 }
 
 Reply Website::reply_to(const Routes& routes, const Request& received) {
-  const auto request = admit(received, accounts_.policy());
+  const AccessPolicy& policy = accounts_.policy();
+  const Transport transport = accounts_.transport(received);
+  const auto request = admit(received, policy);
   const bool is_api = request && is_of_api(*request);
   const Answer answer = request.and_then([&](const Request& admitted) {
+    if (transport == Transport::kOpenNetwork) {
+      if (auto moved = send_to_tls(admitted, policy)) return *std::move(moved);
+    }
     return is_api ? api_answer(routes, accounts_, admitted)
                   : page_answer(accounts_, downloads_, admitted);
   });
   Reply reply = answer ? *answer : refuse(answer.error(), received);
+  if (!answer && policy.is_local() && !request && received.field("accept").starts_with("text/html"))
+    reply = refusal_page(reply.status, answer.error().detail);
   ask_each_time(reply);
   if (is_api) keep_from_shared_caches(*request, reply);
-  secure(accounts_.policy(), reply);
-  if (accounts_.client(received).is_secure) {
+  secure(policy, reply);
+  // With its own certificate, this header would keep browsers from the plain pages and the
+  // warning's exception.
+  if (transport == Transport::kTrustedTls)
     reply.fields.emplace_back("Strict-Transport-Security", kOnlyTls);
-  }
+  if (transport == Transport::kOpenNetwork && session_word(received, /*is_secure=*/false))
+    reply.fields.emplace_back("Set-Cookie", session_cookie("", /*is_secure=*/false));
   compress(received, reply);
   return reply;
 }

@@ -26,7 +26,7 @@ class Website {
  public:
   struct Options {
     Address address;
-    std::unique_ptr<TlsFiles> tls;  // Null: in plain text.
+    std::unique_ptr<TlsFiles> tls;  // Null: only in plain text. Else `policy` decides.
     io::DatabaseAddress database;
     std::function<Result<pb::PoolStatus>()> status;  // May block.
     PoolActs acts;
@@ -59,7 +59,7 @@ class Website {
 
   io::Archive archive_;
   Accounts accounts_;
-  SharedBoard board_;
+  Boards boards_;
   EventLog events_;
   KeptReplies kept_;
   Downloads downloads_;

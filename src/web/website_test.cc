@@ -696,6 +696,7 @@ TEST_P(WebsiteTest, DirectoriesThatAreCalledAlikeAreDifferentModels) {
   save_job("bb00000000000000", pb::JOB_STATE_DONE, 0.9, other);
   for (const char* job : {"aa00000000000000", "bb00000000000000"}) {
     change_job(job, [](pb::JobRow& row) {
+      row.set_has_published_scores(true);
       row.mutable_model()->set_name("checkpoint-100");
       row.mutable_model()->set_path("/home/" + row.job() + "/checkpoint-100");
     });
@@ -722,6 +723,7 @@ TEST_P(WebsiteTest, AFolderDoesNotTakeOverTheHubModelOfItsName) {
   change_job("bb00000000000000", [](pb::JobRow& row) {
     row.mutable_model()->set_name("gpt2");
     row.mutable_model()->set_path("/models/gpt2");
+    row.set_has_published_scores(true);
   });
   open();
   const Json model = ask("/api/v1/models/-/gpt2").json();

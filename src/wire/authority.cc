@@ -70,6 +70,8 @@ constexpr Row kRows[] = {
     {Body::kTrustMachine, kClient, kServer},
     {Body::kRevokeToken, kClient, kServer},
     {Body::kRevokeTokenReply, kServer, kClient},
+    {Body::kSetAccount, kClient, kServer},
+    {Body::kSetAccountReply, kServer, kClient},
     {Body::kRemoveMachine, kClient, kServer},
     {Body::kRemoveMachineReply, kServer, kClient},
     {Body::kAskWeights, kClient, kServer},

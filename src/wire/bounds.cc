@@ -323,6 +323,7 @@ const std::vector<Bound> kListedBounds = {
     name("CreateToken.label"),
     list("TokenList.rows", kTokens),
     name("RevokeToken.id"),
+    name("SetAccount.name"),
     name("TrustToken.id"),
     name("TrustMachine.machine"),
     name("RemoveMachine.machine"),

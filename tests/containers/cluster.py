@@ -3,6 +3,7 @@
 import json
 import os
 import shlex
+import ssl
 import subprocess
 import sys
 import tempfile
@@ -51,9 +52,13 @@ def wait_for_four_pods() -> None:
         raise
 
 
-def page(path: str) -> Any:
-    """Returns a reply of the website's API, from the node's port."""
-    with urllib.request.urlopen(f"http://{NODE}:30001{path}", timeout=30) as reply:
+def page(path: str, token: str = "") -> Any:
+    """Returns a reply of the website's API, from the node's port. A token needs HTTPS."""
+    context = ssl.create_default_context()
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    scheme, headers = ("https", {"Authorization": f"Bearer {token}"}) if token else ("http", {})
+    request = urllib.request.Request(f"{scheme}://{NODE}:30001{path}", headers=headers)
+    with urllib.request.urlopen(request, timeout=30, context=context) as reply:
         return json.load(reply)
 
 

@@ -264,6 +264,8 @@ class WholePool(ContainerTest):
     def assert_pages(self):
         """The website's, where everybody finds them, and what its API says of the job."""
         self.assertIn('<script type="module"', self.page("/"))
+        jobs = [json.loads(line) for line in self.on_server("jobs", "--json").stdout.splitlines()]
+        self.on_server("publish", "--scores", jobs[-1]["job"])
         self.assertTrue(until(lambda: len(json.loads(self.page("/api/v1/leaderboard?show=all"))["items"]) == 1), "no run on the leaderboard")
         self.assertEqual(len(json.loads(self.page("/api/v1/machines"))["items"]), 5)
 

@@ -39,6 +39,13 @@ def muster(*words):
     return kubectl("exec", "deploy/server", "--", "muster", *words)
 
 
+def member(name):
+    """The API token of a new user. Visitors do not see the runs of a checkpoint."""
+    create = f'muster user create {name} --email {name}@example.org --password_stdin --database "$DATABASE"'
+    kubectl("exec", "-i", "deploy/server", "--", "sh", "-c", create, input="a long Password 7")
+    return muster("token", "create", "--role", "researcher", "--owner", name).strip()
+
+
 def secret():
     return kubectl("get", "secret", "muster", "-o", "jsonpath={.data}")
 
@@ -149,17 +156,17 @@ class Kubernetes(unittest.TestCase):
     def scale_to_zero(self):
         """The storage nodes lose their records too, so only the database has the job's answers."""
         accepted = self.run_job("--force", "--detach", "--json", limit=LONG_LIMIT).stdout.splitlines()[0]
-        job = json.loads(accepted)["job"]
+        job, token = json.loads(accepted)["job"], member("Sam")
 
         def stored():
             url = f"/api/v1/jobs/{job}/runs/1/marks?task="
-            marks = [page(url + task)["marks"] for task in ("tinyMMLU", "tinyHellaswag")]
+            marks = [page(url + task, token)["marks"] for task in ("tinyMMLU", "tinyHellaswag")]
             return len("".join(marks).replace("0", ""))
         eventually(stored, "no item has settled", seconds=300)
         before = stored()
         kubectl("scale", "deploy/worker", "statefulset/storage", "--replicas=0")
         eventually(lambda: not pods(role="worker") + pods(role="storage"), "pods are left", seconds=180)
-        self.assertEqual(page(f"/api/v1/jobs/{job}/runs/1")["state"], "waiting")
+        self.assertEqual(page(f"/api/v1/jobs/{job}/runs/1", token)["state"], "waiting")
         for claim in ("state-storage-0", "state-storage-1"):
             subprocess.run(["find", os.path.join(FOLDER, claim), "-mindepth", "1", "-delete"], check=True)
         kubectl("delete", "pod", *pods(role="server"))
@@ -187,7 +194,8 @@ class Kubernetes(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(values_of(done.stdout), json.loads(os.environ["MUSTER_TEST_EXPECTED"]), done.stdout)
         say(f"the table after {time.monotonic() - began:.1f} s:\n" + done.stdout)
-        eventually(lambda: len(page("/api/v1/leaderboard?show=all")["items"]) == 1, "the leaderboard does not have the run")
+        token = member("Eve")
+        eventually(lambda: len(page("/api/v1/leaderboard?show=all", token)["items"]) == 1, "the leaderboard does not have the run")
         self.assertEqual(len(page("/api/v1/machines")["items"]), 5)
         self.make_account()
         self.offer_downloads()

@@ -133,6 +133,7 @@ class Divergence(PagesTest):
         self.assertEqual(row["kl_tokens"], 24 * 192)
         self.assertRegex(self.output("results", row["job"]), r"bits_per_byte.*\| *2\|")
         self.open_website()
+        self.read_as_member()
         compared = self.tell(f"/compare?a={base['job']}.1&b={row['job']}.1")
         self.assertIn(f"KL divergence of B from A is {row['kl']:.5f}", compared["sentence"])
 

@@ -12,7 +12,8 @@ CONFIGURATION = r"""
 primary_hostname = mail.example.org
 domainlist local_domains = example.org
 acl_smtp_rcpt = check_rcpt
-daemon_smtp_ports = {port}
+daemon_smtp_ports = {port} : {tls_port}
+tls_on_connect_ports = {tls_port}
 local_interfaces = 127.0.0.1
 tls_advertise_hosts = *
 tls_certificate = {folder}/certificate.pem
@@ -64,10 +65,10 @@ class Exim:
     def __init__(self):
         require_program(PROGRAM)
         self.folder = tempfile.mkdtemp(prefix="muster-exim-")
-        self.port = free_port()
+        self.port, self.tls_port = free_port(), free_port()  # The second begins with TLS.
         owner = "Debian-exim" if os.geteuid() == 0 else str(os.geteuid())
         with open(f"{self.folder}/configuration", "w") as file:
-            file.write(CONFIGURATION.format(port=self.port, folder=self.folder, user=owner,
+            file.write(CONFIGURATION.format(port=self.port, tls_port=self.tls_port, folder=self.folder, user=owner,
                                             group="Debian-exim" if os.geteuid() == 0 else str(os.getegid())))
         subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", "/CN=localhost",
                         "-addext", "subjectAltName=DNS:localhost,IP:127.0.0.1", "-keyout", f"{self.folder}/key.pem",

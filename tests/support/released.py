@@ -53,13 +53,14 @@ class ReleasedTest(PostgresTest):
         headers = {"Content-Type": "application/json", "Sec-Fetch-Site": "same-origin"}
         data = None if body is None else json.dumps(body).encode()
         request = urllib.request.Request(f"http://{self.website}/api/v1{path}", data, headers)
-        with urllib.request.urlopen(request, timeout=30) as reply:
+        with self.browser.open(request, timeout=30) as reply:
             return json.load(reply)
 
     def open_pool(self, state, database):
         """Starts a server and its website."""
         self.server = self.start("server", "--database", database, "--pool_key", self.key, state=state)
         self.server.wait_for("serving on")
+        self.browser = urllib.request.build_opener(urllib.request.HTTPCookieProcessor())  # It stays signed in.
         self.website = f"127.0.0.1:{free_port()}"
         self.start("website", "--listen", self.website, "--database", database).wait_for("at http://" + self.website)
         eventually(self.website_is_ready, "the website does not know the pool")

@@ -5,7 +5,7 @@ import subprocess
 import unittest
 import urllib.error
 import urllib.request
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from subprocess import CompletedProcess
 from typing import Any
@@ -92,7 +92,16 @@ class PoolTest(unittest.TestCase, Pool):
 
 
 class PagesTest(PoolTest):
-    """A pool and its website."""
+    """A pool and its website. A test reads it as a visitor until it calls read_as_member()."""
+
+    reader: Mapping[str, str] = {}  # The headers of its requests.
+
+    def read_as_member(self) -> None:
+        """A member sees the runs of files and checkpoints, and owns none."""
+        account = ("Reader", "--email", "reader@example.org", "--database", self.server.state + "/server.db")
+        self.assert_fails(self.muster("user", "create", *account, "--password_stdin", typed="a long Password 7"), 0)
+        (token,) = self.json_lines("token", "create", "--role", "researcher", "--owner", "Reader")
+        self.reader = {"Authorization": "Bearer " + token["word"]}
 
     def open_website(self, *flags, **more):
         """Once something is known of the pool."""
@@ -106,7 +115,8 @@ class PagesTest(PoolTest):
     def ask(self, path):
         """The status, and what it says."""
         try:
-            with urllib.request.urlopen(f"http://{self.address_of_pages}{path}", timeout=30) as reply:
+            request = urllib.request.Request(f"http://{self.address_of_pages}{path}", headers=dict(self.reader))
+            with urllib.request.urlopen(request, timeout=30) as reply:
                 return reply.status, reply.read().decode()
         except urllib.error.HTTPError as error:
             return error.code, error.read().decode()

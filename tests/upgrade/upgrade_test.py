@@ -410,6 +410,9 @@ class Upgrade(ReleasedTest):
         self.program = MUSTER
         self.forget_daemons()
         self.open_pool(self.path("server"), self.path("pool.db"))
+        with self.assertRaisesRegex(urllib.error.HTTPError, "404"):
+            self.api(run)
+        self.command_lines("publish", "--scores", job, "--json")
         self.assertEqual(self.api(f"{run}/files/results.json")["results"], scores)
         for path in (run, f"{run}/files/results.json", f"{run}/cite", "/jobs", "/leaderboard"):
             self.assertNotIn("Top secret", json.dumps(self.api(path)), path)

@@ -222,7 +222,7 @@ cmd_test() {
     vllm) test_vllm "${@:2}"; return ;;
     all) names=. ;;
     # These parts also have tests with other names.
-    website) names='website|^web\.|^system\.(accounts|contract|items|tutorial|journey)' ;;
+    website) names='website|^web\.|^system\.(accounts|contract|items|private|tutorial|journey)' ;;
     mailer) names='[Mm]ail|Smtp|^io_database.OnPostgres' ;;
     gate) names='[Gg]ate([^d]|$)' ;;
     summary) names='[Ss]ummary|Lookup' ;;

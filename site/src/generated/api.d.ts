@@ -1742,15 +1742,15 @@ export interface components {
             uploaded?: boolean;
         };
         /**
-         * @description A machine's state: the first of these that applies. removed: it may no longer connect. away: it is offline. quarantined: it was outvoted or misbehaved, and gets no work. coordinating: it runs jobs. computing: it is lent to a job, and may still be downloading the model. storing: it stores records and is not computing. idle: none of these.
+         * @description A machine's state: the first of these that applies. removed: it may no longer connect. away: it is offline. quarantined: it was outvoted or misbehaved, and gets no work. coordinating: it runs jobs. paused: it takes no work until it is resumed. computing: it is lent to a job, and may still be downloading the model. storing: it stores records and is not computing. idle: none of these.
          * @enum {string}
          */
-        MachineState: "computing" | "storing" | "idle" | "coordinating" | "quarantined" | "away" | "removed";
+        MachineState: "computing" | "storing" | "idle" | "coordinating" | "quarantined" | "paused" | "away" | "removed";
         /** @description Machine counts by state. Each machine is counted in one state. */
         MachineCounts: {
             /**
              * Format: int64
-             * @description The sum of computing, storing, idle, coordinating and quarantined.
+             * @description The sum of computing, storing, idle, paused, coordinating and quarantined.
              */
             connected: number;
             /**
@@ -1788,6 +1788,12 @@ export interface components {
              * @description Connected machines that are shutting down and get no new work. They are also counted under their state.
              */
             leaving: number;
+            /** @description Connected workers that are paused. */
+            paused?: number;
+            /** @description Those of `coordinating` that are paused. */
+            paused_coordinators?: number;
+            /** @description Machines that may no longer connect. */
+            removed?: number;
         };
         /** @description Run counts by state. Each run is counted once. */
         JobCounts: {
@@ -1906,7 +1912,7 @@ export interface components {
              * @description The kind of problem. mail-undeliverable covers the last 7 days; the email queue lists older ones too.
              * @enum {string}
              */
-            kind: "quarantined" | "mail-undeliverable" | "mail-late" | "copies" | "no-coordinator" | "versions" | "database" | "disk" | "registrations" | "machines-gone" | "outage";
+            kind: "quarantined" | "mail-undeliverable" | "mail-late" | "copies" | "no-coordinator" | "versions" | "database" | "disk" | "registrations" | "machines-gone" | "outage" | "paused";
             /**
              * @description A short description, with the relevant count.
              * @example storage has 1 of 2 copies
@@ -1925,7 +1931,7 @@ export interface components {
              * @description The join number of the machine in the first character.
              */
             first: number;
-            /** @description One character per join number, starting at `first`: c computing, s storing, i idle, o coordinating, q quarantined, - offline or removed. At most 100,000 characters. A machine's position never changes. */
+            /** @description One character per join number, starting at `first`: c computing, s storing, i idle, o coordinating, q quarantined, p paused, - offline or removed. At most 100,000 characters. A machine's position never changes. */
             states: string;
             /** @description The ids of the connected machines, in the order of the characters. Empty if there are more than 400. */
             ids: components["schemas"]["MachineId"][];
@@ -2912,6 +2918,12 @@ export interface components {
                     } | null;
                 }[];
             };
+            /** @description Present if visitors see the run's name and scores, without its texts. */
+            scores_published?: boolean;
+            /** @description Present if a visitor needs the run's link, because its tasks or its model are a user's files. */
+            hidden_from_visitors?: boolean;
+            /** @description Present if the caller can show visitors the run's name and scores. */
+            can_publish_scores?: boolean;
         };
         /** @description A page of runs, most recently accepted first. */
         JobPage: {
@@ -2958,7 +2970,7 @@ export interface components {
             number: components["schemas"]["ItemNumber"];
             /** @description The subject. May be empty. */
             subject: string;
-            /** @description The beginning of the question, on one line. */
+            /** @description The part of the question that varies within the task, on one line. `…` stands for what is left out. */
             question: string;
             /** @description Present if `question` ends with the word to predict. The text before that word, or its end. */
             question_text?: string;
@@ -3000,6 +3012,8 @@ export interface components {
             gold_text?: string;
             /** @description Requires `verdict`. The beginning of the model's choice. */
             chosen_text?: string;
+            /** @description `credit` as muster prints it, such as `64.0%`. */
+            credit_text?: string;
         };
         /** @description A page of a task's items. */
         ItemPage: {
@@ -3233,6 +3247,8 @@ export interface components {
                 /** @description The next item with a wrong answer. */
                 next_wrong: number | null;
             };
+            /** @description `credit` as muster prints it, such as `64.0%`. */
+            credit_text?: string;
         };
         /** @description A leaderboard column. Its scores are comparable with each other. */
         Column: {
@@ -3727,6 +3743,8 @@ export interface components {
             };
             /** @description Requires `verdict`. The scorer's value, if that is neither 0 nor 1. */
             credit?: number;
+            /** @description `credit` as muster prints it, such as `64.0%`. */
+            credit_text?: string;
         };
         /** @description An item that both runs answered. */
         CompareItem: {
@@ -3887,6 +3905,8 @@ export interface components {
                 /** @description Those whose `trend` is better. */
                 better: components["schemas"]["TaskName"][];
             };
+            /** @description The number of questions that the filters select. */
+            matching?: number;
         };
         /** @description An error type. */
         ProblemKind: {
@@ -4115,6 +4135,12 @@ export interface components {
              * @enum {string}
              */
             state: "open" | "used" | "expired" | "revoked";
+            /** @description What its holder calls it. May be empty. */
+            name?: string;
+            /** @description Whether it still admits someone, or someone who joined with it still has access. */
+            gives_access?: boolean;
+            /** @description Whether its owner's account is disabled. */
+            suspended?: boolean;
         };
         /**
          * @description lender: may lend machines. researcher: may also evaluate models. operator: may do everything.
@@ -4473,6 +4499,8 @@ export interface components {
             private?: true;
             /** @description Whether everyone may read the run's texts and its owner's gradings. */
             published?: boolean;
+            /** @description Whether visitors see the run's name and scores, without its texts. False withdraws all that is published. */
+            scores_published?: boolean;
         };
         /** @description The outcome of a removal. */
         RunRemoval: {
@@ -4633,6 +4661,12 @@ export interface components {
             } | null;
             /** @description Empty unless the model has a chat template that the run would not use. Before the model's first run in this pool, its name decides. */
             template_warning?: string;
+            /** @description Paused workers. `machines` does not count them. */
+            paused?: number;
+            /** @description Whether every connected coordinator is paused, so that no job starts. */
+            has_paused_coordinator?: boolean;
+            /** @description The seconds that the job would wait for further machines before it accepts fewer votes. `seconds` includes them. */
+            quorum_wait_s?: number;
         };
         /** @description An account, as shown to operators. */
         OperatorUser: {
@@ -4777,6 +4811,8 @@ export interface components {
              * @description The lifetime in hours.
              */
             hours: number;
+            /** @description What the token is for. */
+            name?: string;
         };
         /**
          * @description due: queued. sending: leased by a mailer. sent: delivered to the mail server. dead: undeliverable.
@@ -5044,6 +5080,8 @@ export interface components {
             high: number | null;
             /** @description For a label or a tool, its commonest miss, such as `never answered; 4 taken for billing`. */
             remark?: string;
+            /** @description Names the value in the parameter `group`. */
+            key?: string;
         };
         /** @description A cell of a confusion matrix that is not empty. */
         Confusion: {
@@ -5108,6 +5146,8 @@ export interface components {
             removed_count: number;
             /** @description The runs that its command has not submitted. */
             unsubmitted_count: number;
+            /** @description Its name, or else the short id that `muster jobs` shows. */
+            title?: string;
         };
         /** @description A page of experiments. */
         ExperimentPage: {
@@ -5164,6 +5204,8 @@ export interface components {
                     /** @description Whether it has clearly risen by half or more. */
                     is_far_higher: boolean;
                 };
+                /** @description Present if the interval excludes 0, but the change is not clear after the correction for all tests. */
+                may_be_chance?: boolean;
             };
         };
         /** @description A task, a group, or the mean of those that are shares. */
@@ -5194,7 +5236,11 @@ export interface components {
                     questions: number;
                     /** @description By model. */
                     cells: components["schemas"]["SummaryCell"][];
+                    /** @description Names the value in the parameter `group`. */
+                    key?: string;
                 }[];
+                /** @description `label`, `field`, `tool` or `score`. Absent for a column of the file. */
+                part?: string;
             }[];
         };
         /** @description The scores of several models, and how each differs from the first. */
@@ -5234,6 +5280,8 @@ export interface components {
             }[];
             /** @description False if it has only the first model and the latest ones, with 64 runs on a pool. */
             is_complete?: boolean;
+            /** @description The row that supports the verdict best: an index into `tasks`, or their number for `mean`. */
+            leading_row?: number;
         };
         /** @description An experiment with its runs and scores. */
         ExperimentDetail: {
@@ -5278,6 +5326,8 @@ export interface components {
                 runs: components["schemas"]["ExperimentRun"][];
                 /** @description The scores of those that are done. */
                 cells: components["schemas"]["CheckpointCell"][];
+                /** @description Whether the user chose `name` for this row alone. */
+                is_renamed?: boolean;
             }[];
             /** @description Its scores over training steps. */
             trainings: components["schemas"]["Training"][];
@@ -5839,6 +5889,12 @@ export interface components {
         settings: string;
         /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, summaries, comparisons, rankings, experiments and checkpoints follow `leading`. Other replies follow lm-eval's main metric and omit the fields that require it. */
         verdict: string;
+        /** @description Return only the answers in the group with this `key`. It needs either `part` or `group_by`, and the right to read the texts. With a field or a tool, `only` goes by that one's own score. */
+        filter_group: string;
+        /** @description The kind of `group`: `label`, `field`, `tool` or `score`. */
+        filter_part: string;
+        /** @description The column of the user's file that has `group`. */
+        filter_group_by: string;
     };
     requestBodies: never;
     headers: {
@@ -6327,9 +6383,9 @@ export interface operations {
                 owner?: string;
                 /** @description Return only runs of this model. */
                 model?: string;
-                /** @description Return only runs that include this task. */
+                /** @description Return only runs that include this task. With `shares`, it is that run's task, and may have another name in the others. */
                 task?: components["schemas"]["TaskName"];
-                /** @description A run, as JOB.RUN. Return only runs that have items of one of its tasks. */
+                /** @description A run, as JOB.RUN. Return only runs that have items of one of its tasks. Uploads are matched by their questions, and a page of them may be short. */
                 shares?: string;
                 /** @description Return only runs in which this machine answered items. */
                 machine?: components["schemas"]["MachineId"];
@@ -7074,6 +7130,12 @@ export interface operations {
                 cursor?: components["parameters"]["cursor"];
                 /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, summaries, comparisons, rankings, experiments and checkpoints follow `leading`. Other replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
+                /** @description Return only the answers in the group with this `key`. It needs either `part` or `group_by`, and the right to read the texts. With a field or a tool, `only` goes by that one's own score. */
+                group?: components["parameters"]["filter_group"];
+                /** @description The kind of `group`: `label`, `field`, `tool` or `score`. */
+                part?: components["parameters"]["filter_part"];
+                /** @description The column of the user's file that has `group`. */
+                group_by?: components["parameters"]["filter_group_by"];
             };
             header?: {
                 /** @description The ETag of a cached response. Returns 304 if that response is still current. */
@@ -7151,6 +7213,12 @@ export interface operations {
                 q?: string;
                 /** @description As in the list of items. It selects the `neighbours`. */
                 cell?: number;
+                /** @description Return only the answers in the group with this `key`. It needs either `part` or `group_by`, and the right to read the texts. With a field or a tool, `only` goes by that one's own score. */
+                group?: components["parameters"]["filter_group"];
+                /** @description The kind of `group`: `label`, `field`, `tool` or `score`. */
+                part?: components["parameters"]["filter_part"];
+                /** @description The column of the user's file that has `group`. */
+                group_by?: components["parameters"]["filter_group_by"];
             };
             header?: {
                 /** @description The ETag of a cached response. Returns 304 if that response is still current. */
@@ -8134,7 +8202,7 @@ export interface operations {
                 b: string;
                 /** @description A task that both runs include. Defaults to the first. */
                 task?: components["schemas"]["TaskName"];
-                /** @description The items to list. `changed` is only_a and only_b together. Defaults to all. */
+                /** @description The items to list. `changed` has those whose score differs. With several samples, the others go by the majority. Defaults to all. */
                 only?: "both_right" | "only_a" | "only_b" | "both_wrong" | "changed";
                 /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Without this parameter, it ranks the tasks of muster_chat by muster_acc, and a comparison follows `verdict`. Scores of different scorers are never ranked together or compared. */
                 by?: components["parameters"]["by"];
@@ -8144,6 +8212,14 @@ export interface operations {
                 cursor?: components["parameters"]["cursor"];
                 /** @description What decides whether an answer is correct. `leading`: the scorer of the run's command, or muster_chrf, or muster_acc, or else lm-eval's main metric. `lm_eval`: that metric. `default`: the muster_acc that the job itself computed. Anything else is the scorer or id of a grading, which then takes the place of muster_acc; a list of runs accepts only the three words. Without this parameter, summaries, comparisons, rankings, experiments and checkpoints follow `leading`. Other replies follow lm-eval's main metric and omit the fields that require it. */
                 verdict?: components["parameters"]["verdict"];
+                /** @description Return only the answers in the group with this `key`. It needs either `part` or `group_by`, and the right to read the texts. With a field or a tool, `only` goes by that one's own score. */
+                group?: components["parameters"]["filter_group"];
+                /** @description The kind of `group`: `label`, `field`, `tool` or `score`. */
+                part?: components["parameters"]["filter_part"];
+                /** @description The column of the user's file that has `group`. */
+                group_by?: components["parameters"]["filter_group_by"];
+                /** @description Return only the questions whose prompt, target or answers contain this text. */
+                q?: string;
             };
             header?: {
                 /** @description The ETag of a cached response. Returns 304 if that response is still current. */
@@ -10090,7 +10166,7 @@ export interface operations {
     listAllTokens: {
         parameters: {
             query?: {
-                /** @description If true, include tokens that can no longer be used. */
+                /** @description If true, include the tokens that no longer give anyone access. */
                 all?: boolean;
                 /** @description Maximum number of rows. */
                 limit?: components["parameters"]["limit"];

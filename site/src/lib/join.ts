@@ -34,14 +34,27 @@ export interface JoinChoices {
   make: Make;  // Of the GPUs.
 }
 
-const kDay = '(sun|mon|tue|wed|thu|fri|sat)[a-z]*', kTime = '(([01]?\\d|2[0-3])(:[0-5]\\d)?|24(:00)?)';
-const kPeriod = `(?=[^,])(${kDay}(-${kDay})?)?(${kTime}-${kTime})?`;
+const kDays = ['sunday', 'monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday'];
+
+function minute_of_day(text: string): number {
+  const [, hour, minute = '0'] = /^(\d\d?)(?::([0-5]\d))?$/.exec(text) ?? [];
+  return Number(hour) * 60 + Number(minute);
+}
+
+// As LendingHours::parse(). Both are tested on the cases in tests/data/lending_hours.json.
+function is_period(text: string): boolean {
+  const [, days = '', times = ''] = /^(\D*)(.*)$/.exec(text) ?? [];
+  const [from = NaN, to = NaN, ...rest] = times.split('-').map(minute_of_day), kDay = 24 * 60;
+  const has_days = days.split('-').length <= 2 && days.split('-').every((day) => day.length >= 3 && kDays.some((name) => name.startsWith(day)));
+  return text !== '' && (days === '' || has_days) && (times === '' || (rest.length === 0 && from !== to && from < kDay && to <= kDay));
+}
+
 const kSize = /^[1-9]\d{0,5}$/;
 const kRules: Record<keyof Limits, [valid: (text: string) => boolean, advice: string]> = {
   threads: [(text) => /^[1-9]\d*$/.test(text) && Number(text) <= 1024, 'Enter a whole number from 1 to 1024.'],
   memory: [(text) => kSize.test(text), 'Enter a whole number, such as 8.'],
   disk: [(text) => kSize.test(text), 'Enter a whole number, such as 50.'],
-  hours: [(text) => new RegExp(`^${kPeriod}(,${kPeriod})*$`, 'i').test(text.replaceAll(' ', '')), 'Write 18:00-08:00, or Mon-Fri 18:00-08:00, Sat-Sun.'],
+  hours: [(text) => text.replaceAll(' ', '').toLowerCase().split(',').every(is_period), 'Write 18:00-08:00, or Mon-Fri 18:00-08:00, Sat-Sun.'],
 };
 
 const compact = (text: string) => text.trim().replace(/\s+/g, ' ');

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import hours from '../../../tests/data/lending_hours.json';
 import { join_line, join_method, limit_problem, offered_processors, type JoinChoices, type Limits } from './join.ts';
 
 const image = { name: 'muster-worker-image.tar.gz' }, binary = { name: 'muster-linux-x86_64.tar.gz' }, arm = { name: 'muster-linux-aarch64.tar.gz' };
@@ -61,3 +62,7 @@ test.each<[keyof Limits, string]>([['threads', '0'], ['threads', '2; date'], ['m
     expect(limit_problem(name, text)).not.toBe('');
     expect(join_line('program', program, choose({ [name]: text }), null, 'UTC')).toBe(`${program} --device cpu`);
   });
+
+test('the page takes the hours that a worker takes', () => {
+  expect([...hours.valid, ...hours.invalid].filter((text) => limit_problem('hours', text) === '')).toEqual(hours.valid);
+});

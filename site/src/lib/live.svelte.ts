@@ -1,6 +1,7 @@
 // What changes, as it changes: one stream a tab, closed while the tab is hidden. Six open streams stop a site over
 // HTTP/1.1, so eight tabs must not hold eight of them.
 import { kBase } from './access/base.ts';
+import { with_link_keys } from './access/link_keys.ts';
 import type { Schemas } from './api.ts';
 
 export interface Events {
@@ -84,7 +85,7 @@ class Live {
     }
     if (this.state === 'off') this.state = 'opening';
     this.#opened_for = topics;
-    const source = new EventSource(`${kBase}/api/v1/events?topics=${topics}` + (this.#after === null ? '' : `&after=${encodeURIComponent(this.#after)}`));
+    const source = new EventSource(with_link_keys(`${kBase}/api/v1/events?topics=${topics}` + (this.#after === null ? '' : `&after=${encodeURIComponent(this.#after)}`)));
     this.#source = source;
     this.#heard_at = Date.now();
     source.onopen = () => {

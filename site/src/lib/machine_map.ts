@@ -3,16 +3,16 @@ import type { Colours, Figure } from './draw.ts';
 import type { Schemas } from './api.ts';
 
 type State = Schemas['MachineState'];
-export const kLetters: Record<string, State> = { c: 'computing', s: 'storing', i: 'idle', o: 'coordinating', q: 'quarantined' };
+export const kLetters: Record<string, State> = { c: 'computing', s: 'storing', i: 'idle', o: 'coordinating', q: 'quarantined', p: 'paused' };
 const kLetterOf = Object.fromEntries(Object.entries(kLetters).map(([letter, state]) => [state, letter])) as Partial<Record<State, string>>;
 export const kLooks: Record<string, { figure: Figure; colour: keyof Colours }> = {
   c: { figure: 'triangle', colour: 'running' }, s: { figure: 'disc', colour: 'settled' },
-  i: { figure: 'ring', colour: 'idle' }, o: { figure: 'hub', colour: 'idle' }, q: { figure: 'cross', colour: 'failed' },
+  i: { figure: 'ring', colour: 'idle' }, o: { figure: 'hub', colour: 'idle' }, q: { figure: 'cross', colour: 'failed' }, p: { figure: 'bars', colour: 'waiting' },
 };
 
 // Up to this many, each machine keeps its place; above, in joining order they would be noise, so they lie by state.
 export const kMostInPlace = 400;
-const kOrder = 'qcsio';
+const kOrder = 'qcsipo';
 
 export interface Cell { letter: string; id: string | null }
 export function cells_of(map: Pick<Schemas['PoolMap'], 'states' | 'ids'>): Cell[] {

@@ -131,7 +131,7 @@ function hide_link_key(): boolean {
 export function start_router() {
   hide_link_key();
   addEventListener('hashchange', () => {
-    if (hide_link_key()) location.reload();
+    if (hide_link_key() || /^#(key|token|invitation)=/.test(location.hash)) location.reload();
   });
   keep_links_below_base(document.body);
   history.scrollRestoration = 'manual';

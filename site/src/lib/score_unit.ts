@@ -30,7 +30,7 @@ function unit(is_share: boolean, digits: (value: number) => string): Unit {
 export const kPercent = unit(true, (value) => fixed(100 * value, 1));
 export const kOwnUnit = unit(false, (value) => (Math.abs(value) < 1e4 ? String(Number(value.toPrecision(4))) : value.toExponential(3)));
 
-// The names of is_share_metric() in src/results/score_interval.cc, and the mean over samples.
+// The names of is_share_metric() in src/wire/results/metric_traits.cc, and the mean over samples.
 const kShareNames = /(^|_)((acc|accuracy|exact_match|em|f1|precision|recall|muster)(_|$)|(pass|maj)@)|^avg@/i;
 
 // `values` are the scores that will share the unit.

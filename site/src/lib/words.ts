@@ -33,20 +33,22 @@ export function agreement(votes: Schemas['VoteCount'], machines = ' machines'): 
 
 // What the pool does now, in a sentence that is right for none, one and many.
 export function pool_sentence(pool: Pick<Schemas['Pool'], 'machines' | 'jobs'>): string {
-  const { connected, computing, quarantined, coordinating, away } = pool.machines;
+  const { connected, computing, quarantined, coordinating, away, paused = 0, paused_coordinators = 0, removed = 0 } = pool.machines;
   const { running, waiting } = pool.jobs;
   const machines = connected - coordinating;
-  if (machines === 0) return away > 0 ? 'No machines are online.' : 'No machines have joined yet.';
+  if (machines === 0) return away > 0 ? 'No machines are online.' : removed > 0 ? 'Every machine has been removed.' : 'No machines have joined yet.';
+  if (paused_coordinators > 0 && paused_coordinators === coordinating && running === 0) return 'The coordinator is paused, so no job can start.';
   // A job waits until the machines that it was lent have its model.
   const served = running > 0 ? running : computing > 0 ? waiting : 0;
   if (served === 0) {
-    const all = capital(in_words(machines, 'machine')), are = machines === 1 ? 'is' : 'are';
-    if (machines === quarantined) return `${all} ${are} online but quarantined.`;
-    if (waiting > 0) return `${all} ${are} online and ${in_words(waiting, 'job')} ${waiting === 1 ? 'is' : 'are'} waiting.`;
-    return `${all} ${are} waiting for a job.`;
+    const are = (number: number) => `${in_words(number, 'machine')} ${number === 1 ? 'is' : 'are'}`, ready = machines - paused - quarantined;
+    if (machines === quarantined) return capital(`${are(machines)} online but quarantined.`);
+    if (ready === 0) return capital(`${are(paused)} paused, and none is available.`);
+    if (waiting > 0) return capital(`${are(ready)} online and ${in_words(waiting, 'job')} ${waiting === 1 ? 'is' : 'are'} waiting.`);
+    return capital(`${are(ready)} waiting for a job${paused > 0 ? `, and ${are(paused)} paused` : ''}.`);
   }
   const jobs = in_words(served, 'job');
-  const busy = computing === 0 ? machines : computing, one = busy === 1;
+  const busy = computing === 0 ? machines - paused : computing, one = busy === 1;
   const who = capital(in_words(busy, 'machine'));
   return `${who} ${one ? 'is' : 'are'} ${running > 0 ? 'running' : 'preparing'} ${jobs}.`;
 }
@@ -140,11 +142,11 @@ export function same_run_sentence({ state }: Pick<Schemas['Job'], 'state'>, day:
 
 const kWithoutJob: Record<Schemas['MachineState'], string> = {
   computing: 'working on a job', storing: 'holding job records', idle: 'waiting for work', coordinating: 'scheduling jobs',
-  quarantined: 'excluded from jobs', away: 'not connected', removed: 'no longer in the pool',
+  paused: 'taking no work', quarantined: 'excluded from jobs', away: 'not connected', removed: 'no longer in the pool',
 };
 // What a machine does that answers no job, or why it does not.
-export function without_job(machine: Pick<Schemas['Machine'], 'state' | 'reason'>): string {
-  const does = kWithoutJob[machine.state];
+export function without_job(machine: Pick<Schemas['Machine'], 'state' | 'reason' | 'paused'>): string {
+  const does = kWithoutJob[machine.paused && machine.state === 'coordinating' ? 'paused' : machine.state];
   if (machine.reason === '') return does;
   return machine.state === 'storing' ? `${does}; ${machine.reason}` : machine.reason;
 }
@@ -176,9 +178,15 @@ export function machine_state(state: Schemas['MachineState']): string {
   return state === 'away' ? 'offline' : state === 'storing' ? 'idle, storing' : state;
 }
 
-// The label of a join token's state. The API's "open" is shown as "active".
-export function token_state(state: Schemas['JoinToken']['state']): string {
-  return state === 'open' ? 'active' : state;
+// The same, with what the state does not say.
+export function machine_standing({ state, leaving, paused }: Pick<Schemas['Machine'], 'state' | 'leaving' | 'paused'>): string {
+  return machine_state(state) + (state === 'removed' ? '' : leaving ? ', leaving' : paused && state !== 'paused' ? ', paused' : '');
+}
+
+// The label of a token's state. Those who joined with a spent or expired one keep their access.
+export function token_state({ state, gives_access, suspended }: Pick<Schemas['JoinToken'], 'state' | 'gives_access' | 'suspended'>): string {
+  if (suspended && gives_access) return 'suspended';
+  return state === 'open' ? 'active' : gives_access ? 'in use' : state;
 }
 
 export const kJobWords: Record<Schemas['JobState'], string> = {

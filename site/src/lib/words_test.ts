@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import * as words from './words.ts';
 
-const none = { connected: 0, computing: 0, storing: 0, idle: 0, coordinating: 0, quarantined: 0, away: 0, leaving: 0 };
+const none = { connected: 0, computing: 0, storing: 0, idle: 0, coordinating: 0, quarantined: 0, away: 0, leaving: 0, paused: 0, paused_coordinators: 0, removed: 0 };
 const no_jobs = { waiting: 0, running: 0, done: 0, failed: 0, cancelled: 0 };
 const pool = (machines: Partial<typeof none>, running: number, waiting = 0) => ({ machines: { ...none, ...machines }, jobs: { ...no_jobs, running, waiting } });
 
@@ -18,6 +18,10 @@ describe('the pool in a sentence agrees in number', () => {
     [pool({ connected: 1, quarantined: 1 }, 0), 'One machine is online but quarantined.'],
     [pool({ connected: 1, idle: 1 }, 3), 'One machine is running three jobs.'],
     [pool({ connected: 1, computing: 1 }, 1), 'One machine is running one job.'],
+    [pool({ connected: 2, paused: 2 }, 0), 'Two machines are paused, and none is available.'],
+    [pool({ connected: 2, idle: 1, paused: 1 }, 0), 'One machine is waiting for a job, and one machine is paused.'],
+    [pool({ connected: 2, idle: 1, coordinating: 1, paused_coordinators: 1 }, 0), 'The coordinator is paused, so no job can start.'],
+    [pool({ connected: 1, coordinating: 1, removed: 2 }, 0), 'Every machine has been removed.'],
     [pool({ connected: 412, computing: 322, idle: 90 }, 3), '322 machines are running three jobs.'],
   ])('%#', (of, text) => expect(words.pool_sentence(of)).toBe(text));
 });
@@ -76,3 +80,7 @@ test.each([
   [{ ...votes, agree: 3 }, '3 machines agree, bit for bit'],
   [{ ...votes, agree: 1, trusted_alone: true }, 'answered by one trusted machine, not cross-checked'],
 ])('agreement %#', (of, text) => expect(words.agreement(of)).toBe(text));
+
+test.each([
+  ['open', true, false, 'active'], ['used', true, false, 'in use'], ['used', false, false, 'used'], ['expired', true, false, 'in use'], ['open', true, true, 'suspended'],
+] as const)('a token that is %s, gives access: %s, is suspended: %s', (state, gives_access, suspended, text) => expect(words.token_state({ state, gives_access, suspended })).toBe(text));

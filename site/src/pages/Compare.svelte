@@ -3,6 +3,7 @@
   import CompareItems from '../parts/items/CompareItems.svelte';
   import CompareTexts from '../parts/items/CompareTexts.svelte';
   import Empty from '../parts/display/Empty.svelte';
+  import FilterChip from '../parts/controls/FilterChip.svelte';
   import Filters from '../parts/controls/Filters.svelte';
   import Fourfold from '../parts/scores/Fourfold.svelte';
   import GroupBy from '../parts/summary/GroupBy.svelte';
@@ -10,13 +11,16 @@
   import PairStatistics from '../parts/summary/PairStatistics.svelte';
   import Pager from '../parts/controls/Pager.svelte';
   import RunPicker from '../parts/jobs/RunPicker.svelte';
+  import Search from '../parts/controls/Search.svelte';
   import Shown from '../parts/display/Shown.svelte';
   import SummaryPlot from '../parts/summary/SummaryPlot.svelte';
+  import Verdicts from '../parts/summary/Verdicts.svelte';
+  import { group_of, group_words, kNoGroup } from '../parts/items/groups.ts';
   import { answers_path } from '../parts/summary/answers_path.ts';
   import { task_outcome } from '../parts/summary/task_outcome.ts';
   import VerdictChoice from '../parts/scores/VerdictChoice.svelte';
   import { carrying, verdict_of } from '../parts/scores/verdict.ts';
-  import { pair_names, run_label } from '../parts/scores/comparison.ts';
+  import { kAnswersFirst, pair_names, run_label } from '../parts/scores/comparison.ts';
   import { GET } from '../lib/api.ts';
   import { count, kNone } from '../lib/format.ts';
   import { kNoText } from '../lib/item_words.ts';
@@ -32,12 +36,9 @@
   const a = $derived(side('a')), b = $derived(side('b'));
   const only = $derived(kOnly.find((word) => word === place.query.get('only')));
   const verdict = $derived(verdict_of(place.query));
-  let has_answers_first = $state(place.query.has('only'));
-  function open_answers(): void {
-    has_answers_first = true;
-    scrollTo(0, 0);
-  }
-  const query = $derived({ a: a ?? '', b: b ?? '', task: place.query.get('task') ?? undefined, verdict, only, cursor: place.query.get('cursor') ?? undefined });
+  const has_answers_first = $derived(place.query.get('view') === kAnswersFirst.view);
+  const group = $derived(group_of(place.query)), q = $derived(place.query.get('q') ?? undefined), among = $derived(Number(place.query.get('among')));
+  const query = $derived({ a: a ?? '', b: b ?? '', task: place.query.get('task') ?? undefined, verdict, only, q, ...group, cursor: place.query.get('cursor') ?? undefined });
   const comparison = resource((signal) => GET('/compare', { params: { query }, signal }), { when: () => a !== null && b !== null, identity: () => `${a}|${b}` });
   const data = $derived(a !== null && b !== null ? comparison.data : null);
   // A named grading may cover only these two runs, and not their models' other tasks.
@@ -59,6 +60,7 @@
   });
   const has_texts = $derived(data?.items.some((item) => item.a.text ?? item.b.text) ?? false);
   const has_counts = $derived(Object.values(data?.counts ?? {}).some((number) => number > 0));
+  const is_narrowed = $derived(group !== undefined || q !== undefined);
   const has_verdicts = $derived(data?.has_verdicts !== false);
   const unit = $derived(data?.has_samples ? 'document' : 'item');
   const swap = () => go(with_query({ a: b, b: a, only: only === 'only_a' ? 'only_b' : only === 'only_b' ? 'only_a' : (only ?? null) }));
@@ -87,7 +89,7 @@
     {#snippet children(data)}
       {#snippet task_picker()}
         {#if tasks.length > 1}
-          <p class="row"><label for="task">Task</label><select id="task" value={task} onchange={(event) => go(with_query({ task: event.currentTarget.value }))}>{#each tasks as one (one)}<option value={one}>{one}</option>{/each}</select></p>
+          <p class="row"><label for="task">Task</label><select id="task" value={task} onchange={(event) => go(with_query({ task: event.currentTarget.value, ...kNoGroup }))}>{#each tasks as one (one)}<option value={one}>{one}</option>{/each}</select></p>
         {/if}
       {/snippet}
       {#if data.task === null}
@@ -95,13 +97,14 @@
         <Empty says="These runs have no {tasks.length > 1 ? `${task} ` : ''}items in common, so they cannot be compared."><a class="button" href={with_query({ b: null })}>Change the candidate</a></Empty>
       {:else}
         {@const rows = is_summarized ? summary.data?.tasks : null}
-        {@const is_said_above = !has_answers_first && rows?.some((row) => row.task === data.task)}
+        {@const is_said_above = (!has_answers_first || rows?.length === 1) && rows?.some((row) => row.task === data.task)}
         {@const outcome = rows === undefined || is_said_above ? '' : task_outcome(data, names, rows)}
         {#snippet overview()}
-          {#if has_summary}<Shown of={summary} what="The summary" bars={3}>{#snippet children(whole)}{#if is_summarized}<SummaryPlot summary={whole} answers={answers_path} onopen={open_answers}>{#snippet controls()}<GroupBy columns={whole.columns} />{/snippet}</SummaryPlot>{/if}{/snippet}</Shown>{/if}
+          {#if has_summary}<Shown of={summary} what="The summary" bars={3}>{#snippet children(whole)}{#if is_summarized}<SummaryPlot summary={whole} answers={answers_path} has_verdicts={!has_answers_first} onopen={() => scrollTo(0, 0)}>{#snippet controls()}<GroupBy columns={whole.columns} />{/snippet}</SummaryPlot>{/if}{/snippet}</Shown>{/if}
         {/snippet}
-        <!-- A link to the answers that changed shows those first. -->
-        {#if !has_answers_first}{@render overview()}{/if}
+        {#if !has_answers_first}{@render overview()}
+        {:else if is_summarized}<section class="headline stack tight" aria-label="Verdict"><Verdicts verdicts={summary.data?.verdicts ?? []} /></section>{/if}
+        {#if among > 2}<p class="second small-text prose">This page tests these two models alone. Their experiment has {count(among)} models, so it needs stronger evidence to call a change clear.</p>{/if}
         <section class="card stack tight" aria-label="Compared task">
           <div class="row apart">
             <h2>{data.task} <span class="second metric">{[...new Set([data.a.score, data.b.score].flatMap((one) => (one ? [metric(one.metric, one.filter)] : [])))].join(' / ')}</span></h2>
@@ -121,16 +124,21 @@
           {#if !is_summarized}<Notes notes={data.a.score?.notes} title="Notes on {names[0]}" /><Notes notes={data.b.score?.notes} title="Notes on {names[1]}" />{/if}
           <PairStatistics {data} has_sentence={!is_summarized} />
         </section>
-        {#if has_counts || (data.test && data.has_samples) || has_texts || (data.test && is_of_scorer(data.a.score ?? { metric: '' }))}
-          <section class="card stack">
-            <h2>{data.has_samples && has_verdicts ? 'Right samples by document' : 'Items'}</h2>
-            {#if has_counts}<Fourfold counts={data.counts} {names} />
-            {:else if has_verdicts && (only || !is_overlap(data.a.score ?? { metric: '' }))}<Filters name="only" label="Filter documents" choices={[{ value: '', text: 'All' }, { value: 'changed', text: 'Changed' }, { value: 'only_a', text: `Only ${names[0]} mostly right` }, { value: 'only_b', text: `Only ${names[1]} mostly right` }]} />{/if}
+        {#if is_narrowed || has_counts || (data.test && data.has_samples) || has_texts || (data.test && is_of_scorer(data.a.score ?? { metric: '' }))}
+          {@const right = data.has_samples ? 'mostly right' : 'right'}
+          <section class="card stack" id="list">
+            <div class="row">
+              <h2 class="grow">{data.has_samples && has_verdicts ? 'Right samples by document' : 'Items'}</h2>
+              {#if group}<FilterChip text={group_words(group)} href={with_query(kNoGroup)} />{/if}
+              {#if data.text_status === 'shown'}<Search label="Search prompts and answers" />{/if}
+            </div>
+            {#if has_counts && !is_narrowed}<Fourfold counts={data.counts} {names} />
+            {:else if has_verdicts && (only || !is_overlap(data.a.score ?? { metric: '' }))}<Filters name="only" label="Filter documents" choices={[{ value: '', text: 'All' }, { value: 'changed', text: 'Changed' }, { value: 'only_a', text: `Only ${names[0]} ${right}` }, { value: 'only_b', text: `Only ${names[1]} ${right}` }].slice(0, is_overlap(data.a.score ?? { metric: '' }) ? 2 : 4)} />{/if}
             {#if data.text_status && data.text_status !== 'shown'}<p class="second small-text">{kNoText[data.text_status]}</p>{/if}
-            {#if data.items.length === 0}<Empty says={only === 'changed' ? 'Both runs get the same questions right.' : 'No items match this filter.'} />
+            {#if data.items.length === 0}<Empty says={only === 'changed' && !is_narrowed ? 'Both runs get the same questions right.' : 'No items match this filter.'} />
             {:else if has_texts}<CompareTexts items={data.items} a={data.a} b={data.b} {names} task={data.task} verdict={has_verdicts ? verdict : null} is_filtered={only !== undefined} />
             {:else}<CompareItems items={data.items} a={data.a} b={data.b} {names} task={data.task} />{/if}
-            <Pager next={data.next} />
+            <Pager next={data.next} says={is_narrowed && data.matching !== undefined ? `${count(data.matching)} in total` : ''} />
           </section>
         {/if}
         {#if has_answers_first}{@render overview()}{/if}
@@ -147,6 +155,8 @@
   .runs a { display: inline-block; min-width: 1.5rem; min-height: 1.5rem }
   .runs dd { margin: 0; font-weight: 600; font-variant-numeric: tabular-nums }
   .sentence { font-weight: 600; max-width: 110ch }
+  .headline { min-height: 1.6rem }
+  #list h2 { margin-bottom: 0 }
   .metric { font-weight: 400 }
   @media (max-width: 639px) {
     .pickers { grid-template-columns: minmax(0, 1fr) }

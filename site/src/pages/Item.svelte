@@ -21,6 +21,7 @@
   import { cell_of, cell_words } from '../parts/items/confusions.ts';
   import { filter_of, kFilterWords, with_filter } from '../parts/items/filters.ts';
   import { grade_behind, grading_metric } from '../parts/items/grades.ts';
+  import { group_of, group_words } from '../parts/items/groups.ts';
   import { is_by_overlap, verdict_of } from '../parts/scores/verdict.ts';
   import { with_link_keys } from '../lib/access/link_keys.ts';
   import { GET } from '../lib/api.ts';
@@ -38,7 +39,8 @@
   // svelte-ignore state_referenced_locally
   const job = params['job']!, run = Number(params['run']), task = params['task']!, number = Number(params['number']);
   let whole = $state(false);
-  const query = $derived({ verdict: verdict_of(place.query), only: filter_of(place.query), q: place.query.get('q') ?? undefined, cell: cell_of(place.query) });
+  const group = $derived(group_of(place.query));
+  const query = $derived({ verdict: verdict_of(place.query), only: filter_of(place.query), q: place.query.get('q') ?? undefined, cell: cell_of(place.query), ...group });
   const item = resource((signal) => GET('/jobs/{job}/runs/{run}/items/{task}/{number}', { params: { path: { job, run, task, number }, query: whole ? { ...query, whole } : query }, signal }));
   const parts = resource((signal) => GET('/jobs/{job}/runs/{run}/parts', { params: { path: { job, run }, query: { task, verdict: query.verdict } }, signal }), { when: () => query.cell !== undefined });
   listen(() => (item.data && !item.data.settled ? [`job:${job}`] : []), {
@@ -47,7 +49,7 @@
   });
   const raw = $derived(with_link_keys(`/api/v1/jobs/${job}/runs/${run}/items/${encodeURIComponent(task)}/${number}?whole=true&verdict=${encodeURIComponent(query.verdict)}`));
   const path = (other: number) => with_filter(item_path(job, run, task, other), place.query);
-  const filter_words = $derived([...(query.cell === undefined ? [] : [cell_words(parts.data?.parts, query.cell)]), ...(query.only ? [kFilterWords[query.only]] : []), ...(query.q ? [`“${query.q}”`] : [])].join(', '));
+  const filter_words = $derived([...(query.cell === undefined ? [] : [cell_words(parts.data?.parts, query.cell)]), ...(group ? [group_words(group)] : []), ...(query.only ? [kFilterWords[query.only]] : []), ...(query.q ? [`“${query.q}”`] : [])].join(', '));
 </script>
 
 <svelte:head><title>{task} item {number} · {item.data ? checkpoint_label(item.data.model) : 'muster'}</title></svelte:head>
@@ -68,14 +70,14 @@
   {#snippet missing(problem)}<Missing {problem} what="item" asked="{task} {number}" />{/snippet}
   {#snippet children(data)}
     {@const grade = grade_behind(query.verdict, data.grade)}
-    {@const is_overlap = is_by_overlap(data.metrics, query.verdict) && data.credit !== undefined}
+    {@const is_overlap = is_by_overlap(data.metrics, query.verdict) && data.credit_text !== undefined}
     {@const has_short_target = /^.{1,80}$/.test(data.target ?? '')}
     <header class="stack tight">
       <h1><bdi>{data.task}</bdi> item {data.number}</h1>
       <p class="second small-text facts"><span>{counted(data.items, 'item')}, numbered from 0</span>{#if data.sample}<span>document {data.sample.document}, sample {data.sample.index + 1} of {data.sample.count}</span>{/if}{#if data.uploaded && !session.is_local}<span><Definition term="upload" text="uploaded" /></span>{/if}{#if data.subject !== ''}<span>{data.subject.replaceAll('_', ' ')}</span>{/if}<span class="model"><ModelLink model={data.model} href={run_path(job, run)} /></span>{#if data.settled_at_ms !== null && !session.is_local}<span>settled <When ms={data.settled_at_ms} /></span>{/if}</p>
       {#if data.columns}<dl class="small-text facts" aria-label="Columns">{#each data.columns as column, index (index)}<div><dt class="second" dir="auto">{column.name}</dt> <dd dir="auto"><WithImages text={column.value || kNone} runs={[{ job, run }]} is_small /></dd></div>{/each}</dl>{/if}
       {#if data.grade}
-        <p class="row baseline"><span class="verdict"><Verdict right={data.right} {grade} credit={data.credit} /></span>{#if grade?.reason && !is_overlap}<bdi>{grade.reason}</bdi>{/if}<span class="second small-text">{data.scored_by === 'submitter' ? 'as reported, ' : ''}by <bdi>{is_overlap ? kOverlapMetric : grading_metric(grade ?? {})}</bdi></span></p>
+        <p class="row baseline"><span class="verdict"><Verdict right={data.right} {grade} credit={data.credit_text} /></span>{#if grade?.reason && !is_overlap}<bdi>{grade.reason}</bdi>{/if}<span class="second small-text">{data.scored_by === 'submitter' ? 'as reported, ' : ''}by <bdi>{is_overlap ? kOverlapMetric : grading_metric(grade ?? {})}</bdi></span></p>
       {:else}
         <p class="row baseline"><span class="verdict">{#if data.settled}<Cell look={look_by(data.right)} size={16} />{:else if data.failure !== undefined}<Cell look="failed" size={16} />{/if}{verdict(data)}</span>{#if data.settled && data.margin !== null}<span class="second small-text"><Definition term="margin" text="Margin" /> {margin(data.margin)} nats{is_by_length(data) ? ' per character' : ''}{#if data.tie}, <Definition term="tie" text="a tie" />{/if}</span>{/if}</p>
       {/if}

@@ -133,7 +133,8 @@
           {#if data.can_change}<RunActions detail={data} {is_over} changed={take_change} />{/if}
         </div>
       </header>
-      {#if data.private}<p class="second small-text strong">private: only its owner and operators see it</p>{/if}
+      {#if data.private}<p class="second small-text strong">private: only its owner and operators see it</p>
+      {:else if data.scores_published}<p class="second small-text">Visitors see this run’s name and scores, but not its texts.</p>{/if}
       {#if place.query.get('notice') === 'zero-shot' && data.shots_to_repeat === 0}
         <p class="card" role="status">The pool cannot get the few-shot examples of tinyHellaswag, so it runs 0-shot. Its score differs from that of lm-eval’s default.</p>
       {/if}

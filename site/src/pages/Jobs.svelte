@@ -68,7 +68,7 @@
     if (!is_of_all) return `No ${job}s match this filter.`;
     if (is_mine) return 'You have not submitted any jobs yet.';
     if (shown_states.length > 1) return `There are no ${job}s.`;
-    return shown_states.length === 0 ? 'No jobs have been submitted yet.'
+    return shown_states.length === 0 ? `No ${session.user || session.is_local ? '' : 'public '}jobs have been submitted yet.`
       : { running: 'No jobs are running.', waiting: 'No jobs are waiting.', done: 'No jobs have finished yet.', failed: 'No jobs have failed.', cancelled: 'No jobs were cancelled.' }[shown_states[0]!];
   }
   // Of the list that is there: another one, which is on its way, need not be empty.
@@ -100,6 +100,7 @@
           {:else}<SubmitLink />{/if}
         </Empty>
       {:else}<JobRows jobs={data.items} />{/if}
+      {#if session.known && !session.user && !session.is_local}<p class="second small-text">Runs of the lab’s own files and checkpoints are listed only for signed-in users.</p>{/if}
     {/snippet}
   </Shown>
 </section>

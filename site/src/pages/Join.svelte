@@ -12,6 +12,7 @@
   import Shape from '../parts/display/Shape.svelte';
   import When from '../parts/display/When.svelte';
   import WhoAsks from '../parts/account/WhoAsks.svelte';
+  import { downloads_origin } from '../lib/access/transport.ts';
   import { DELETE, GET, POST, answer, type Problem, type Schemas } from '../lib/api.ts';
   import { join_line, join_method, limit_problem, offered_processors, type JoinChoices, type Limits } from '../lib/join.ts';
   import { engine_obstacle, offered_wheel, type Engine } from '../lib/engines/lent_engines.ts';
@@ -33,7 +34,7 @@
   let is_busy = $state(false);
   const offered = $derived(token === null ? ways : ways.filter((way) => token!.commands.some((command) => command.kind === way.kind)));
   const kind = $derived(join_method(picked, offered.map((way) => way.kind), downloads.data?.items ?? []));
-  const site = $derived(offered_processors(downloads.data?.items ?? []).length > 0 ? location.origin : null);
+  const site = $derived(offered_processors(downloads.data?.items ?? []).length > 0 ? downloads_origin() : null);
   const gpus = $derived(choices.gpus ? choices.make : null);
   const wheel = $derived(offered_wheel(downloads.data?.items ?? []));
   const obstacle = (one: Engine) => engine_obstacle(one, kind, gpus, wheel);

@@ -3,6 +3,7 @@
   import Field from '../parts/controls/Field.svelte';
   import Sheet from '../parts/display/Sheet.svelte';
   import { POST, answer, type Schemas } from '../lib/api.ts';
+  import { link_secret } from '../lib/access/transport.ts';
   import { Form } from '../lib/form.svelte.ts';
   import { kMailWords } from '../lib/mail.ts';
   import { session } from '../lib/session.svelte.ts';
@@ -11,7 +12,7 @@
 
   const form = new Form();
   const is_verify = $derived(place.path === '/verify');
-  const token = $derived(place.query.get('token') ?? '');
+  const token = $derived(link_secret('token', place.query) ?? '');
   let password = $state('');
   let is_done = $state(false);
   // The link says which kind it stops: whose.kind.seal.

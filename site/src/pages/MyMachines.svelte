@@ -24,11 +24,12 @@
   const mine = resource((signal) => GET('/me/machines', { params: { query: { cursor: place.query.get('cursor') ?? undefined } }, signal }), { when: () => session.user !== null });
   const kProvenAt = 200;  // Items in a row, as coordinators have it.
   const kCalm_ms = 5_000;  // So long what they gave stays as it is, at least, while they work.
-  const are_at_work = $derived(mine.data?.items.some((one) => one.state === 'computing') ?? false);
   listen(() => (session.user ? ['pool'] : []), {
-    pool: () => are_at_work && mine.again(kCalm_ms),
+    // These events go on for a minute after the last answer, so the last totals arrive too.
+    pool: () => mine.again(kCalm_ms),
+    job: ({ ended_at_ms }) => ended_at_ms !== null && mine.soon(),
     machine: (event) => {
-      if (event.joined) mine.again();
+      if (event.joined || event.state === 'removed') mine.again();
       else mine.change((data) => with_machine_event(data, event));
     },
     resync: () => mine.again(),
@@ -52,15 +53,16 @@
           {#each data.items as machine (machine.machine)}
             <li class="card stack tight">
               <div class="row apart">
-                <p class="row"><Shape of={machine.paused && ['idle', 'storing', 'computing'].includes(machine.state) ? 'waiting' : machine.state} /><a class="mono strong" href="/machines/{machine.machine}" data-row>{short(machine.machine)}</a>{#if machine.label}<span class="label cut" dir="auto" title={machine.label}>{machine.label}</span>{/if}{#if machine.agreed >= kProvenAt && machine.state !== 'quarantined'}<span class="second small-text"><Definition term="proven" text="proven" /></span>{/if}</p>
+                <p class="row"><Shape of={machine.state} /><a class="mono strong" href="/machines/{machine.machine}" data-row>{short(machine.machine)}</a>{#if machine.label}<span class="label cut" dir="auto" title={machine.label}>{machine.label}</span>{/if}{#if machine.agreed >= kProvenAt && machine.state !== 'quarantined'}<span class="second small-text"><Definition term="proven" text="proven" /></span>{/if}</p>
                 <MachineActs {machine} small taken={(changed) => mine.change((data) => with_machine_event(data, changed))} />
               </div>
               <p>
                 <MachineSentence {machine} />{#if machine.items_per_s && !machine.paused}, {rate(machine.items_per_s)} items/s{/if}
                 {#if machine.state === 'quarantined'}{#if machine.strikes > 0}<a href="/machines/{machine.machine}">View outvoted answers</a>{' · '}{/if}<a href="/docs/lending#quarantine">How to leave quarantine</a>{/if}
+                {#if machine.state === 'removed' && !machine.removed_by_owner}<span class="second">An operator removed it, and can pardon it.</span>{/if}
               </p>
               <MachineUsage {machine} />
-              <MachineDaysRow machine={machine.machine} is_at_work={machine.state === 'computing'} />
+              <MachineDaysRow machine={machine.machine} items_day={machine.items_day} />
             </li>
           {/each}
         </ul>

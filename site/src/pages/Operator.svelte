@@ -23,7 +23,7 @@
   let counts = '';
   listen(() => (session.is_operator ? ['pool'] : []), {
     pool: ({ machines, storage }) => {
-      const told = [machines.quarantined, machines.coordinating, machines.away, storage.copies, storage.notices].join();
+      const told = [machines.quarantined, machines.coordinating, machines.away, machines.paused, machines.paused_coordinators, storage.copies, storage.notices].join();
       if (counts !== '' && counts !== told) health.again();
       counts = told;
     },

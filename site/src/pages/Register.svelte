@@ -2,6 +2,7 @@
   import Field from '../parts/controls/Field.svelte';
   import Sheet from '../parts/display/Sheet.svelte';
   import { GET, POST, answer } from '../lib/api.ts';
+  import { link_secret } from '../lib/access/transport.ts';
   import { Form, email_problem, password_problem } from '../lib/form.svelte.ts';
   import { session } from '../lib/session.svelte.ts';
   import { go, place } from '../lib/router.svelte.ts';
@@ -10,7 +11,7 @@
   let free = $state('');  // What is known of the name.
   let is_sent = $state(false);
   const form = new Form();
-  const invitation = $derived(place.query.get('invitation'));
+  const invitation = $derived(link_secret('invitation', place.query));
   let timer: ReturnType<typeof setTimeout> | undefined;
 
   function typed() {

@@ -2,13 +2,14 @@
   import Field from '../parts/controls/Field.svelte';
   import Sheet from '../parts/display/Sheet.svelte';
   import { POST, answer } from '../lib/api.ts';
+  import { link_secret } from '../lib/access/transport.ts';
   import { Form, password_problem } from '../lib/form.svelte.ts';
   import { session } from '../lib/session.svelte.ts';
   import { place } from '../lib/router.svelte.ts';
   let password = $state('');
   let is_set = $state(false);
   const form = new Form();
-  const token = $derived(place.query.get('token') ?? '');
+  const token = $derived(link_secret('token', place.query) ?? '');
 
   async function set(event: SubmitEvent & { currentTarget: HTMLFormElement }) {
     event.preventDefault();

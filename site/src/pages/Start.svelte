@@ -38,6 +38,7 @@
   // A coordinator computes nothing: it is drawn, and not counted.
   const here = $derived(pool.data ? pool.data.machines.connected - pool.data.machines.coordinating : null);
   const away = $derived(pool.data?.machines.away ?? 0);
+  const has_coordinator = $derived((pool.data?.machines.coordinating ?? 0) > 0);
   const is_small = $derived(here !== null && here > 0 && here <= kMostCards);
   const machines = resource((signal) => GET('/machines', { params: { query: { limit: 2 * kMostCards } }, signal }), { when: () => is_small });
 
@@ -80,6 +81,7 @@
     resync: () => {
       for (const one of [pool, map, going, done]) one.again();
       if (is_small) machines.again();
+      if (session.user) boards.again();
     },
   });
   const title = $derived(here === null ? 'muster' : `${counted(here, 'machine')} · muster`);
@@ -105,11 +107,11 @@
 
 {#if here === 0}
   <section class="card">
-    <h2>{away > 0 ? 'Lend a machine' : 'Lend the first machine'}</h2>
+    <h2>{away > 0 || pool.data?.machines.removed ? 'Lend a machine' : 'Lend the first machine'}</h2>
     {#if away > 0}<p><a href="/machines?state=away">{counted(away, 'machine')}</a> {away === 1 ? 'is' : 'are'} offline.</p>{/if}
-    <Empty says="Run these two commands on the server’s machine to start evaluating models. Add a second machine to have answers cross-checked.">
+    <Empty says="Run {has_coordinator ? 'this command' : 'these two commands'} on the server’s machine to start evaluating models. Add a second machine to have answers cross-checked.">
       <div class="commands">
-        {#each ['muster coordinator', 'muster worker'] as line (line)}<span class="row"><code>{line}</code><Copy text={line} what="the command" /></span>{/each}
+        {#each has_coordinator ? ['muster worker'] : ['muster coordinator', 'muster worker'] as line (line)}<span class="row"><code>{line}</code><Copy text={line} what="the command" /></span>{/each}
       </div>
     </Empty>
     <p><a class="button" href="/join">Lend another machine</a></p>
@@ -150,7 +152,7 @@
               {#if data.storage.copies + data.storage.joining < data.storage.copies_wanted}
                 <p class="row small-text"><Shape of="waiting" />Job records have {data.storage.copies} of {data.storage.copies_wanted} copies. Add another worker.</p>
               {/if}
-              {#if here === 1}
+              {#if here === 1 && !data.machines.paused}
                 <p class="second small-text">Answers are not cross-checked until a second machine joins.</p>
               {/if}
               {#if is_small}
@@ -179,7 +181,7 @@
           {@const jobs = ended_last(page.items)}
           {#if jobs.length > 0}<ScoresIn {jobs} />
           {:else if page.items.length > 0}<p class="second"><a href="/jobs?state=done">The latest runs</a> have answers, but no scores.</p>
-          {:else}<p class="second">There are no results yet. <a href="/submit">Run an evaluation</a></p>{/if}
+          {:else}<p class="second">There are no {session.user ? '' : 'public '}results yet. <a href="/submit">Run an evaluation</a></p>{/if}
         {/snippet}
       </Shown>
     </section>

@@ -13,6 +13,7 @@
   import { bytes, counted, parameters } from '../lib/format.ts';
   import { resource } from '../lib/resource.svelte.ts';
   import { add_to_query, kPromptTexts, request_fields, setting_problems, settings_from, shot_fields } from '../lib/run_settings.ts';
+  import { listen } from '../lib/live.svelte.ts';
   import { session } from '../lib/session.svelte.ts';
   import { local, span } from '../lib/time.ts';
   import { sign_in_path } from '../lib/way_back.ts';
@@ -31,6 +32,9 @@
   let settings = $state(settings_from(place.query));
   let estimate = $state.raw<Schemas['Estimate'] | null>(null);
   let estimate_problem = $state('');
+  // The estimate is made again when machines come, go or pause.
+  let capacity = $state('');
+  listen(() => (session.user ? ['pool'] : []), { pool: ({ machines }) => (capacity = [machines.connected, machines.paused, machines.paused_coordinators].join()) });
   const form = new Form();
   const known = resource((signal) => GET('/tasks', { signal }));
 
@@ -47,10 +51,14 @@
   const key = $derived.by(() => (void request, void name, crypto.randomUUID?.() ?? String(Math.random()).slice(2)));
 
   $effect(() => {
-    const body = request;
+    void request;
     // What was wrong with it before need not be now.
     form.own = {};
     form.problem = null;
+  });
+  $effect(() => {
+    const body = request;
+    void capacity;
     if (!session.user) return;
     const controller = new AbortController();
     const timer = setTimeout(async () => {
@@ -150,6 +158,7 @@
     <div class="stack">
       <section class="card stack tight" aria-live="polite">
         <h2>Estimate</h2>
+        {#if estimate?.has_paused_coordinator}<p><Shape of="paused" /> The coordinator is paused, so no job can start until it is resumed.</p>{/if}
         {#if estimate_problem !== ''}<p>{estimate_problem}</p>
         {:else if estimate?.items === null && tasks.length > 0 && all_wrong === ''}<p class="second">lm-eval builds these tasks when the job starts, so their size is not known yet.</p>
         {:else if !estimate || estimate.items === null}<p class="second">Choose a model and at least one task to see an estimate.</p>
@@ -157,10 +166,11 @@
           {#if seconds}
             <p class="big">about {span(seconds.low)}{is_shared ? ` to ${span(seconds.high)}` : ''}</p>
             <p class="second">This is based on the model’s fastest run in this pool. Longer prompts take more time.{is_shared ? ' The longer time allows for the jobs that are running now.' : ''}</p>
-          {:else if estimate.machines > 0}<p class="second">A time estimate is available after this model’s first run on tasks of the same kind.</p>{/if}
+          {:else if estimate.machines > 0 && !estimate.has_paused_coordinator}<p class="second">A time estimate is available after this model’s first run on tasks of the same kind.</p>{/if}
           <p>{counted(estimate.items, 'item')}{estimate.requests === null ? '' : `, ${counted(estimate.requests, 'request')}`}</p>
-          {#if estimate.machines === 0}<p class="row"><Shape of="waiting" />No machines are online, so the job will wait.</p>
-          {:else}<p class="second">on {counted(estimate.machines, 'machine')}, {estimate.idle} idle</p>{/if}
+          {#if estimate.machines === 0}<p class="row"><Shape of="waiting" />{estimate.paused ? 'Every machine is paused' : 'No machines are online'}, so the job will wait.</p>
+          {:else}<p class="second">on {counted(estimate.machines, 'machine')}, {estimate.idle} idle{estimate.paused ? `; ${estimate.paused} more paused` : ''}</p>{/if}
+          {#if estimate.quorum_wait_s}<p>The job first waits {span(estimate.quorum_wait_s)} for another machine to check its answers.</p>{/if}
           {#if estimate.fits === false}<p class="row"><Shape of="waiting" />No online machine has enough memory for this model.</p>{/if}
         {/if}
       </section>

@@ -34,6 +34,10 @@ web::PoolActs PoolActing::acts() {
           [this](const pb::ChangeJob& asked) {
             return server_.ask([&](client::PoolClient& pool) { return pool.change_job(asked); });
           },
+      .set_account =
+          [this](const pb::SetAccount& asked) {
+            return server_.ask([&](client::PoolClient& pool) { return pool.set_account(asked); });
+          },
   };
 }
 

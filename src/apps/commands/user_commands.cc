@@ -1,5 +1,5 @@
-// The commands user create, invite, confirm, reset, list and disable. They need access to the
-// pool's database.
+// The commands user create, invite, confirm, reset, list, disable and enable. They need access
+// to the pool's database.
 #include <iostream>
 #include <memory>
 #include <string>
@@ -10,12 +10,15 @@
 #include "base/json.h"
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/secret_prompt.h"
+#include "cli/flags/server_address.h"
 #include "cli/output/table.h"
 #include "cli/output/times.h"
+#include "client/pool_client.h"
 #include "io/database/accounts/invitations.h"
 #include "io/database/accounts/people.h"
 #include "io/database/machines/token_archive.h"
 #include "io/database/schema/person_keys.h"
+#include "io/state_dir.h"
 #include "io/unix_time.h"
 #include "web/accounts/passwords.h"
 
@@ -28,6 +31,7 @@ struct UserOptions {
   std::string name, email, role = "researcher", state_dir;
   std::string new_role;  // Of `confirm`. Empty: the role stays.
   PoolStateFlags state;
+  cli::ServerAddress server;                   // Of `disable` and `enable`.
   std::string url = "http://127.0.0.1:30001";  // Of the website.
   bool password_stdin = false, json = false, revoke = false;
 
@@ -219,43 +223,54 @@ Status list(const UserOptions& options) {
   return {};
 }
 
-// What still lets him in, past the website: only the server can end that.
-Result<std::vector<std::string>> good_tokens(io::SharedConnection& connection,
-                                             const std::string& owner) {
-  constexpr size_t kMost = 1000;
-  io::TokenArchive archive(connection);
-  MUSTER_TRY(const auto rows, archive.list(owner, pb::POOL_ROLE_RESEARCHER, {}, kMost));
-  std::vector<std::string> tokens;
-  for (const pb::TokenRow& row : rows) {
-    if (row.revoked_at_ms() == 0) tokens.push_back(row.id());
-  }
-  return tokens;
+Status tell_server(const UserOptions& options, const std::string& name, bool is_disabled) {
+  cli::ServerAddress server = options.server;
+  const Path token_file = server_folder(options.state_dir) / "operator.token";
+  if (server.token_file.empty() && std::filesystem::exists(token_file))
+    server.token_file = token_file.string();
+  MUSTER_TRY(const auto access, server.access());
+  pb::SetAccount account;
+  account.set_name(name);
+  account.set_state(is_disabled ? pb::SetAccount::STATE_DISABLED : pb::SetAccount::STATE_ENABLED);
+  return client::PoolClient(access).set_account(account);
 }
 
-Status disable(const UserOptions& options) {
+Status set_disabled(const UserOptions& options, bool is_disabled) {
   MUSTER_TRY(const auto database, options.database());
   io::SharedConnection connection(database);
   io::People people(connection);
   MUSTER_TRY(const io::Person person, find_user(people, options.name));
   MUSTER_TRY(const auto changed,
-             people.change(person.id, {.role = {}, .is_disabled = true}, command_line()));
+             people.change(person.id, {.role = {}, .is_disabled = is_disabled}, command_line()));
   if (changed == io::People::Changed::kOnlyOperator) {
     return fail(Code::kUnsupported, person.name +
                                         " is the pool's only operator; first create another with "
                                         "'muster user create --role operator'");
   }
-  MUSTER_TRY(const auto tokens, good_tokens(connection, person.name));
+  MUSTER_TRY(const auto tokens, io::TokenArchive(connection).unrevoked_ids(person.name));
+  // A server reads the accounts at its start. That of an SQLite database locks its directory.
+  const bool is_server_down =
+      !database.is_postgres() && options.state.database.empty() &&
+      io::StateDir::open(server_folder(options.state_dir), "server").has_value();
+  const Status told = is_server_down ? Status() : tell_server(options, person.name, is_disabled);
+  if (!told && !tokens.empty()) {
+    return fail(told.error().code,
+                "the account is changed, but its tokens follow only at the server's next start; if "
+                "the server is running, repeat the command with its --ip (" +
+                    told.error().message + ")");
+  }
   if (options.json) {
-    std::cout << Json{{"user", person.id}, {"name", person.name}, {"tokens", tokens}}.dump(-1, ' ',
-                                                                                           true)
-              << "\n";
+    const Json result{{"user", person.id}, {"name", person.name}, {"tokens", tokens}};
+    std::cout << result.dump(-1, ' ', true) << "\n";
     return {};
   }
-  std::cout << person.name << " is signed out everywhere and can no longer sign in\n";
-  for (const auto& token : tokens) {
-    std::cout << "one of the user's tokens is still active; revoke it with: muster token revoke "
-              << token << "\n";
-  }
+  std::cout << person.name
+            << (is_disabled ? " is signed out everywhere and can no longer sign in"
+                            : " can sign in again")
+            << "\n";
+  if (!tokens.empty())
+    std::cout << "the user's tokens and logins " << (is_disabled ? "are suspended" : "work again")
+              << "\n";
   return {};
 }
 
@@ -339,8 +354,8 @@ CLI::App* add_reset_command(CLI::App& user, const std::shared_ptr<UserOptions>& 
 void add_user_commands(CLI::App& app, cli::Commands& commands) {
   constexpr const char* kExample =
       "Example:\n  muster user create Ada --email ada@example.org --role operator";
-  auto* user =
-      app.add_subcommand("user", "Create, invite, confirm, list or disable website accounts");
+  auto* user = app.add_subcommand(
+      "user", "Create, invite, confirm, list, disable or enable website accounts");
   user->require_subcommand(1);
   user->footer(kExample);
   const auto creating = std::make_shared<UserOptions>(), listing = std::make_shared<UserOptions>(),
@@ -360,10 +375,16 @@ void add_user_commands(CLI::App& app, cli::Commands& commands) {
   auto* listed = add(*user, "list", "List all accounts by name", listing);
   listed->alias("ls");  // As tokens and machines are listed.
   listed->footer("Example:\n  muster user list --json");
-  auto* disabled =
-      add(*user, "disable", "Sign a user out everywhere and block further sign-ins", disabling);
-  add_user_name(*disabled, *disabling);
-  disabled->footer("Example:\n  muster user disable Ada");
+  auto* disabled = add(
+      *user, "disable",
+      "Sign a user out, block further sign-ins, and suspend their tokens and logins", disabling);
+  auto* enabled =
+      add(*user, "enable", "Restore a disabled user's account, tokens and logins", disabling);
+  for (CLI::App* command : {disabled, enabled}) {
+    add_user_name(*command, *disabling);
+    cli::add_server_flags(*command, disabling->server);
+    command->footer("Example:\n  muster user " + command->get_name() + " Ada");
+  }
   const auto admitting = std::make_shared<UserOptions>();
   const auto* invited = add_invite_command(*user, admitting);
   const auto* confirmed = add_confirm_command(*user, admitting);
@@ -373,7 +394,7 @@ void add_user_commands(CLI::App& app, cli::Commands& commands) {
     if (confirmed->parsed()) return confirm_user(*admitting);
     if (reset->parsed()) return reset_user_password(*admitting);
     if (made->parsed()) return create(*creating);
-    return listed->parsed() ? list(*listing) : disable(*disabling);
+    return listed->parsed() ? list(*listing) : set_disabled(*disabling, disabled->parsed());
   };
 }
 

@@ -6,6 +6,7 @@
 #include "apps/commands/late_server.h"
 #include "apps/commands/pool_acting.h"
 #include "apps/daemon/daemon.h"
+#include "apps/daemon/own_certificate.h"
 #include "apps/daemon/pool_state.h"
 #include "base/address.h"
 #include "base/disk/state_owner.h"
@@ -31,7 +32,7 @@ struct WebsiteOptions {
   std::vector<std::string> trusted_proxies;
   std::string downloads;
   std::string registration = "open";
-  bool require_sign_in = false;
+  bool require_sign_in = false, allow_plain_http = false;
 };
 
 void warn(const std::string& news) { spdlog::warn(printable(news, 1000)); }
@@ -43,9 +44,16 @@ Result<Address> address_of_pages(const WebsiteOptions& options) {
   return address;
 }
 
-Result<std::unique_ptr<web::TlsFiles>> tls_of(const WebsiteOptions& options) {
-  if (options.certificate.empty()) return nullptr;
-  return web::TlsFiles::open(expanded(options.certificate), expanded(options.key), warn);
+// Null for a website on loopback that was given no certificate.
+Result<std::unique_ptr<web::TlsFiles>> tls_of(const WebsiteOptions& options, const Address& address,
+                                              const Path& folder) {
+  if (!options.certificate.empty())
+    return web::TlsFiles::open(expanded(options.certificate), expanded(options.key), warn);
+  if (is_loopback(address.host)) return nullptr;
+  MUSTER_TRY(const OwnCertificate own, own_certificate(folder, options.machines_reach));
+  spdlog::info("HTTPS uses the website's own certificate, whose SHA-256 fingerprint is {}",
+               own.fingerprint);
+  return web::TlsFiles::open(own.certificate, own.key, warn);
 }
 
 Result<Path> folder_of_downloads(const WebsiteOptions& options) {
@@ -55,17 +63,12 @@ Result<Path> folder_of_downloads(const WebsiteOptions& options) {
   return fail(Code::kNotFound, "--downloads: " + folder.string() + " is not a directory");
 }
 
-void warn_of_plain_text(const Address& address) {
-  if (is_loopback(address.host)) return;
-  spdlog::warn(
-      "the website is served in plain text, so others on the network can read and change it; pass "
-      "--tls_cert and --tls_key, or put a TLS proxy in front");
-}
-
 web::AccessPolicy access_policy_of(const WebsiteOptions& options) {
   web::AccessPolicy policy{.requires_sign_in = options.require_sign_in};
   if (options.registration == "invite") policy.registration = web::Registration::kInvite;
   if (options.registration == "closed") policy.registration = web::Registration::kClosed;
+  if (options.allow_plain_http) policy.plain_http = web::PlainHttp::kAll;
+  if (!options.certificate.empty()) policy.plain_http = web::PlainHttp::kNothing;
   return policy;
 }
 
@@ -83,11 +86,11 @@ Status serve_pages(const WebsiteOptions& options) {
   LateServer server(options.server, warn);
   MUSTER_TRY_STATUS(server.check());
   MUSTER_TRY(const Address address, address_of_pages(options));
-  MUSTER_TRY(auto tls, tls_of(options));
-  web::TlsFiles* const certificate = tls.get();
-  const bool is_over_tls = tls != nullptr;
   MUSTER_TRY(auto downloads, folder_of_downloads(options));
   MUSTER_TRY(const auto daemon, Daemon::begin(options.daemon, "website"));
+  MUSTER_TRY(auto tls, tls_of(options, address, daemon->folder()));
+  web::TlsFiles* const certificate = tls.get();
+  const bool is_over_tls = !options.certificate.empty();
   MUSTER_TRY(const auto database, options.state.address(default_state_dir("server")));
   PoolActing acting(server, options.machines_reach);
   const io::StopSignal::Ending ending_pool(daemon->signal(), "the connection to the server");
@@ -104,7 +107,8 @@ Status serve_pages(const WebsiteOptions& options) {
                                  .current_rules = client::regrade_without_python}));
   const io::StopSignal::Ending ending_website(daemon->signal(), "open browser connections");
   if (const Status rows = eval::check_bundle(); !rows) warn(rows.error().message);
-  if (!is_over_tls) warn_of_plain_text(address);
+  if (options.allow_plain_http && !is_loopback(address.host))
+    warn("with --allow_plain_http, others on the network can read passwords, sessions and tokens");
   spdlog::info("the website is at {}://{}", is_over_tls ? "https" : "http",
                Address{address.host, website->port()}.text());
   host::Driver driver("", {});
@@ -168,6 +172,11 @@ void add_website_command(CLI::App& app, cli::Commands& commands) {
           ->type_name("FILE");
   certificate->needs(key);
   key->needs(certificate);
+  command
+      ->add_flag(
+          "--allow_plain_http", options->allow_plain_http,
+          "Accept passwords, sessions, tokens and link keys over plain HTTP from other machines")
+      ->excludes(certificate);
   cli::add_server_flags(*command, options->server);
   add_database_flag(*command, options->state);
   add_daemon_flags(*command, options->daemon);

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "apps/daemon/daemon.h"
+#include "apps/daemon/own_certificate.h"
 #include "apps/daemon/pool_state.h"
 #include "apps/setup/daemon_config.h"
 #include "apps/setup/own_archive.h"
@@ -95,6 +96,18 @@ Status check_not_a_server_directory(const UpPlan& plan) {
                   "in the [server] section of --config and pass another --state_dir");
 }
 
+// The website starts after the summary may have been printed, so its certificate is made here.
+Status prepare_certificate(const UpFlags& flags, const ConfigFile& config, UpPlan& plan) {
+  const std::string* allows = config.find("website", "allow_plain_http");
+  if (plan.website_has_tls || is_loopback(plan.website.host) || flags.allow_plain_http ||
+      (allows != nullptr && *allows == "true"))
+    return {};
+  MUSTER_TRY(const auto folder, io::StateDir::open(plan.website_state_dir, "website"));
+  MUSTER_TRY(const OwnCertificate own, own_certificate(folder.path(), plan.public_address));
+  plan.website_fingerprint = own.fingerprint;
+  return {};
+}
+
 // Packing takes seconds, so the pool starts meanwhile.
 std::jthread offer_programs(const UpPlan& plan) {
   if (!plan.offered_prefix) return {};
@@ -121,6 +134,7 @@ Status run_pool(const UpFlags& flags) {
   MUSTER_TRY(const auto daemon, begin_up(flags, plan));
   MUSTER_TRY_STATUS(check_port_is_free(plan.server, "--port"));
   MUSTER_TRY_STATUS(check_port_is_free(plan.website, "--listen HOST:PORT"));
+  MUSTER_TRY_STATUS(prepare_certificate(flags, config, plan));
   skip_lent_worker(plan);
   const std::jthread packing = offer_programs(plan);
   daemon->signal().on_stop([fd = stop.fd] { ::eventfd_write(fd, 1); });
@@ -163,6 +177,8 @@ void add_up_command(CLI::App& app, cli::Commands& commands) {
       ->check(CLI::IsMember(wire::redundancy_values()));
   command->add_flag("--no_worker", flags->no_worker,
                     "Do not compute or store answers on this machine");
+  command->add_flag("--allow_plain_http", flags->allow_plain_http,
+                    "Let other machines sign in to the website without TLS");
   command->add_option("--state_dir", flags->state_dir,
                       "The directory in which each process has a subdirectory for its state "
                       "(default: ~/.local/state/muster)");

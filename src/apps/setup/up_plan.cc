@@ -26,6 +26,7 @@ class UpPlanner {
     MUSTER_TRY_STATUS(choose_addresses());
     plan_.own_state_dir = state_dir("up");
     plan_.server_state_dir = state_dir("server");
+    plan_.website_state_dir = state_dir("website");
     plan_.worker_state_dir = state_dir("worker");
     add_commands();
     return std::move(plan_);
@@ -86,6 +87,7 @@ class UpPlanner {
     add_command({"coordinator", server, port, token, "--drain=0"});
     add_command({"website", server, port, token, database, "--listen=" + plan_.website.text()});
     if (!flags_.address.empty()) plan_.commands.back().push_back("--address=" + flags_.address);
+    if (flags_.allow_plain_http) plan_.commands.back().emplace_back("--allow_plain_http");
     if (config_.find("website", "downloads") == nullptr) plan_.offered_prefix = package_prefix();
     if (plan_.offered_prefix) {
       plan_.commands.back().push_back("--downloads=" + plan_.own_downloads().string());

@@ -17,16 +17,17 @@ struct UpFlags {
   std::string redundancy;
   std::string ip, listen, address, state_dir, log_level, log_format, config;
   int port = -1, status_port = -1;
-  bool no_worker = false;
+  bool no_worker = false, allow_plain_http = false;
 };
 
 // What `muster up` starts.
 struct UpPlan {
-  Address server, website;     // Where they listen.
-  Address local_server;        // Where processes on this machine reach the server.
-  std::string public_address;  // Where other machines do, if the operator has said so.
-  bool website_has_tls = false;
-  Path own_state_dir, server_state_dir, worker_state_dir;
+  Address server, website;          // Where they listen.
+  Address local_server;             // Where processes on this machine reach the server.
+  std::string public_address;       // Where other machines do, if the operator has said so.
+  bool website_has_tls = false;     // The operator has given it a certificate.
+  std::string website_fingerprint;  // Of its own certificate, if signing in needs that.
+  Path own_state_dir, server_state_dir, website_state_dir, worker_state_dir;
   // Where the programs are installed, if the website offers them from own_downloads().
   std::optional<Path> offered_prefix;
   // The daemons' arguments, the server's first. They contain no value from the configuration that

@@ -60,14 +60,23 @@ void log_summary(const UpPlan& plan, const Address& server) {
   const passwd* user = ::getpwuid(::geteuid());
   const std::string as_user = user != nullptr ? std::string(" as ") + user->pw_name : "";
   spdlog::info("the pool is up; its website is {}", website_url(plan, server));
+  if (!plan.website_fingerprint.empty())
+    spdlog::info("other machines sign in over HTTPS; the certificate's SHA-256 fingerprint is {}",
+                 plan.website_fingerprint);
   spdlog::info("to create the first account, run{}: {}", as_user, account_command(plan, true));
   spdlog::info("to get a join line for another machine, run{}: {}", as_user, token_command(plan));
 }
 
 void print_summary(const UpPlan& plan, const Address& server, const std::string& note) {
-  std::string text = "\nThe pool is up. Ctrl-C stops it.\n\nWebsite:\n  " +
-                     website_url(plan, server) + "\n\nCreate the first account:\n  " +
-                     account_command(plan, false) + "\n\n";
+  std::string text =
+      "\nThe pool is up. Ctrl-C stops it.\n\nWebsite:\n  " + website_url(plan, server) + "\n";
+  if (!plan.website_fingerprint.empty()) {
+    text +=
+        "Other machines sign in over HTTPS on the same port. When a browser warns, check that the\n"
+        "certificate has this SHA-256 fingerprint:\n  " +
+        plan.website_fingerprint + "\n";
+  }
+  text += "\nCreate the first account:\n  " + account_command(plan, false) + "\n\n";
   if (const auto line = new_join_line(plan, server)) {
     text +=
         "Add a machine by running this on it within 24 hours:\n  " + *line +

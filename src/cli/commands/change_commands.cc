@@ -51,7 +51,7 @@ bool has_experiment_in_group(const std::vector<pb::Experiment>& experiments,
 Result<std::vector<pb::JobRow>> runs_to_change(client::PoolClient& pool, const std::string& text,
                                                const pb::ChangeJob& change) {
   auto carried = find_jobs_to_change(pool, text);
-  if (change.has_publish() || !wire::check_run_name(text) ||
+  if (wire::changes_publication(change) || !wire::check_run_name(text) ||
       (!carried && carried.error().code != Code::kNotFound))
     return carried;
   std::vector<pb::JobRow> rows = carried.value_or(std::vector<pb::JobRow>());
@@ -74,7 +74,7 @@ Status add_changes(client::PoolClient& pool, const std::string& text, const pb::
   if (is_id) {
     MUSTER_TRY(named, parse_run_name(text));
   }
-  if (named.run != 0 && !change.remove() && !change.has_publish())
+  if (named.run != 0 && !change.remove() && !wire::changes_publication(change))
     return fail(Code::kInvalidArgument, "this applies to all runs of a job; write " + named.job);
   MUSTER_TRY(const auto rows, runs_to_change(pool, named.job, change));
   for (const pb::JobRow& row : rows) {
@@ -86,7 +86,7 @@ Status add_changes(client::PoolClient& pool, const std::string& text, const pb::
     }
     if (named.run > row.run())
       return fail(Code::kNotFound, job_with_name(row) + " has no run " + std::to_string(named.run));
-    if (change.publish()) MUSTER_TRY_STATUS(wire::check_publishable(row));
+    MUSTER_TRY_STATUS(wire::check_publishable(row, change));
     // A name reaches only the runs that carry it, but privacy belongs to the whole job.
     const uint32_t run = is_id || change.make_private() ? named.run : row.run();
     const bool shows_run = run != 0 && (is_id || latest.run() > 1);
@@ -106,6 +106,7 @@ std::string change_in_words(const ChangedJob& job, const pb::ChangeJobReply& rep
   const std::string run = !job.shows_run ? "" : "run " + std::to_string(change.run()) + " of ";
   const std::string subject = run + job_with_name(job.row);
   if (change.make_private()) return subject + " is private";
+  if (change.publish_scores()) return subject + " shows its name and scores to visitors";
   if (change.has_publish())
     return subject + (change.publish() ? " is published" : " is not published");
   if (change.has_name())
@@ -118,7 +119,8 @@ Json change_json(const pb::ChangeJob& change, const pb::ChangeJobReply& reply) {
   Json json{{"job", change.job()}};
   if (change.has_name()) json["name"] = change.name();
   if (change.make_private()) json["private"] = true;
-  if (change.has_publish()) json["published"] = change.publish();
+  if (wire::changes_publication(change)) json["published"] = change.publish();
+  if (change.publish_scores()) json["scores_published"] = true;
   if (!change.remove()) return json;
   json["removed_runs"] = reply.changed_runs() - reply.shared_runs();
   json["shared_runs"] = reply.shared_runs();
@@ -296,16 +298,22 @@ void add_publish_command(CLI::App& app, Commands& commands) {
   auto options = std::make_shared<ChangeOptions>();
   options->change.set_publish(true);
   auto* command =
-      add_change_command(app, commands, "publish", "Let everyone read the texts of finished runs",
+      add_change_command(app, commands, "publish", "Show finished runs and their texts to everyone",
                          options, "baseline");
   command
       ->add_option("run", options->runs,
                    "Names of runs or sweeps, job ids or their prefixes, or JOB.RUN for one run")
       ->required()
       ->check(id_or_name_check());
-  command->add_flag_callback(
+  auto* undo = command->add_flag_callback(
       "--undo", [options] { options->change.set_publish(false); },
       "Restore the audience that the runs had before");
+  command->add_flag_callback(
+      "--scores",
+      [options, undo] {
+        if (undo->count() == 0) options->change.set_publish_scores(true);
+      },
+      "Show visitors only the runs' names and scores, without their texts");
 }
 
 }  // namespace

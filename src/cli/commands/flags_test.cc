@@ -6,6 +6,9 @@
 #include <ctime>
 #include <filesystem>
 
+#include "base/file.h"
+#include "base/json.h"
+#include "base/source_path_for_test.h"
 #include "cli/commands/command.h"
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/lending_hours.h"
@@ -36,10 +39,17 @@ TEST(Flags, HoursCoverTheirDaysAndPassMidnight) {
     EXPECT_EQ(LendingHours::parse(one.schedule).value().contains(time), one.is_lent)
         << one.schedule << " on day " << one.weekday << " at " << one.hour;
   }
-  for (const char* bad : {"", "18", "8-8", "18-25", "18:60-8", "6pm-8am", "18-8,", "Mo", "24-8",
-                          "18:0-8", "18-8 Mon"}) {
-    EXPECT_FALSE(LendingHours::parse(bad)) << bad;
-  }
+}
+
+// The Join page is tested on the same cases.
+TEST(Flags, HoursAreTakenOrRefused) {
+  const Json cases =
+      Json::parse(read_file(source_path("tests/data/lending_hours.json"), 1 << 16).value());
+  for (const Json& good : cases.at("valid"))
+    EXPECT_TRUE(LendingHours::parse(good.get<std::string>())) << good;
+  for (const Json& bad : cases.at("invalid"))
+    EXPECT_FALSE(LendingHours::parse(bad.get<std::string>())) << bad;
+  EXPECT_FALSE(LendingHours::parse(""));
 }
 
 TEST(Flags, ANumberIsANumber) {

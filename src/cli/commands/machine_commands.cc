@@ -119,9 +119,10 @@ constexpr Removal kDrained{"leaving",
                            "or data; to cancel this, use 'muster machine resume' as its owner or "
                            "'muster pardon' as an operator",
                            [](pb::RemoveMachine& asked) { asked.set_drain(true); }};
-constexpr Removal kQuarantined{
-    "quarantined", "is quarantined and gets no work; 'muster pardon' ends the quarantine",
-    [](pb::RemoveMachine& asked) { asked.set_quarantine(true); }};
+constexpr Removal kQuarantined{"quarantined",
+                               "is quarantined, gets no work, and its earlier votes no longer "
+                               "count; 'muster pardon' gives it work again",
+                               [](pb::RemoveMachine& asked) { asked.set_quarantine(true); }};
 
 void print_change(const MachineOptions& options, const std::string& machine, const char* state,
                   const char* words) {
@@ -259,7 +260,8 @@ void add_machine_commands(CLI::App& app, Commands& commands) {
               "earlier votes no longer count",
               *removing);
   const auto* quarantined = add_removal(
-      *machine, "quarantine", "Stop giving a machine work; it stays connected", *quarantining);
+      *machine, "quarantine",
+      "Stop giving a machine work, and void its earlier votes; it stays connected", *quarantining);
   const auto* drained = add_removal(
       *machine, "drain",
       "Remove a machine after it has finished its work and its data has been copied", *draining);

@@ -31,6 +31,7 @@ struct TokenOptions {
 std::string state_of(const pb::TokenRow& row) {
   const int64_t now_ms = static_cast<int64_t>(std::time(nullptr)) * 1000;
   if (row.revoked_at_ms() != 0) return "revoked";
+  if (row.is_suspended()) return "suspended";
   if (row.uses() != 0 && row.used() >= row.uses()) return "spent";
   return row.expires_at_ms() <= now_ms ? "expired" : "good";
 }
@@ -39,6 +40,7 @@ Json token_json(const pb::TokenRow& row) {
   return {{"token", row.id()},
           {"role", wire::to_word(row.role())},
           {"owner", row.owner()},
+          {"name", row.label()},
           {"state", state_of(row)},
           {"trusted", row.trusted()},
           {"uses", row.uses()},
@@ -119,14 +121,15 @@ Status list_tokens(const TokenOptions& options) {
   Table table({{"Token"},
                {"Role"},
                {"Owner"},
+               {"Name"},
                {"State"},
                {"Used"},
                {"Expires"},
                {"Created by"},
                {"Trusted"}});
   for (const auto& row : list.rows()) {
-    table.add_row({row.id(), std::string(wire::to_word(row.role())), row.owner(), state_of(row),
-                   uses_of(row), local_time(row.expires_at_ms()), row.created_by(),
+    table.add_row({row.id(), std::string(wire::to_word(row.role())), row.owner(), row.label(),
+                   state_of(row), uses_of(row), local_time(row.expires_at_ms()), row.created_by(),
                    row.trusted() ? "yes" : ""});
   }
   std::printf("%s", table.text().c_str());
@@ -226,7 +229,7 @@ void add_token_commands(CLI::App& app, Commands& commands) {
   made->footer("Example:\n  muster token create --role worker --owner lab --print_join_command");
   auto* listed = add(*token, "ls", "List the active tokens, newest first", listing);
   listed->alias("list");
-  listed->add_flag("--all", listing->all, "Include expired, spent and revoked tokens");
+  listed->add_flag("--all", listing->all, "Include the tokens that no longer give anyone access");
   listed->footer("Example:\n  muster token ls --all");
   const auto trusting = std::make_shared<TokenOptions>(),
              distrusting = std::make_shared<TokenOptions>();

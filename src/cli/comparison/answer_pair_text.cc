@@ -1,9 +1,7 @@
 #include "cli/comparison/answer_pair_text.h"
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
-#include <cstdio>
 #include <utility>
 
 #include "base/printable.h"
@@ -21,14 +19,6 @@ constexpr size_t kPairedFieldBytes = 300, kPairedTextBytes = 600;
 
 std::string paired_line(const char* label, const std::string& text) {
   return text.empty() ? "" : std::string("  ") + label + text + "\n";
-}
-
-std::string paired_score(const results::TaskComparison& comparison, double score) {
-  if (comparison.result->counts && !comparison.lower_is_better)
-    return score > 0 ? "right" : "wrong";
-  std::array<char, 32> text{};
-  std::snprintf(text.data(), text.size(), "%.6g", score);
-  return text.data();
 }
 
 std::string paired_columns(const Json& columns) {
@@ -76,10 +66,10 @@ std::string answer_pair_paragraph(const results::TaskComparison& comparison,
   std::string text = printable(comparison.task) + ", document " + std::to_string(row.doc_id);
   if (of_b.doc_id != row.doc_id) text += " (" + std::to_string(of_b.doc_id) + " in B)";
   if (pair.a.score) {
-    text += ": A " + paired_score(comparison, *pair.a.score) + ", B " +
-            paired_score(comparison, *pair.b.score);
+    text += ": A " + results::outcome_text(comparison, pair.a) + ", B " +
+            results::outcome_text(comparison, pair.b);
   }
-  text += "\n" + paired_line("question: ", marked_excerpt(row.question, {}, kPairedFieldBytes)) +
+  text += "\n" + paired_line("question: ", question_excerpt(row.listed, kPairedFieldBytes)) +
           paired_line("columns:  ", paired_columns(row.columns)) +
           paired_line("target:   ", marked_excerpt(row.labelled_target(), {}, kPairedFieldBytes));
   const std::string a = answer_excerpt(pair.a, pair.b, kPairedTextBytes),

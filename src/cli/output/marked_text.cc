@@ -33,4 +33,9 @@ std::string marked_excerpt(std::string_view text, const pb::Grade& grade, size_t
          (last < text.size() ? "…" : "");
 }
 
+std::string question_excerpt(const results::ListedQuestion& question, size_t bytes) {
+  const std::string text = eval::replace_image_markers(question.within(bytes), eval::kImageLabel);
+  return printable(text, 2 * text.size());
+}
+
 }  // namespace muster::cli

@@ -33,8 +33,16 @@ std::string text_end(const std::string& text) {
 
 // An item's question is listed as in every other view.
 std::string listed_question(const client::ScoredResponses& scored, size_t problem) {
-  return text_end(scored.items.empty() ? scored.set.problems[problem].question
-                                       : eval::question_of(scored.items[problem]).shown());
+  const auto item_of = [&](size_t index) {
+    eval::Item item = scored.items.empty() ? eval::Item() : scored.items[index];
+    if (scored.items.empty()) item.doc = {{"context", scored.set.problems[index].question}};
+    return item;
+  };
+  std::vector<eval::Item> first;
+  for (size_t i = 0;
+       i < std::min(scored.set.problems.size(), results::QuestionFrame::kSampledDocuments); ++i)
+    first.push_back(item_of(i));
+  return question_excerpt({item_of(problem), results::question_frame(first)}, kListedFieldBytes);
 }
 
 std::string listed_targets(const std::vector<std::string>& targets) {

@@ -93,6 +93,9 @@ RunItems readable_in_pool(client::PoolClient& pool, RunItems run) {
     return client::through_outage(pool,
                                   [&] { return client::graded_answers(pool, row, task, item); });
   };
+  run.read_thumbnail = [&pool](const pb::JobRow& row, const Digest& name) {
+    return client::read_run_thumbnail(pool, row, name);
+  };
   return run;
 }
 
@@ -155,8 +158,13 @@ Result<results::AnswerSource> open_answers(std::span<const RunItems> parts,
     MUSTER_TRY(eval::TaskData data, run.read_task(run.row, *result));
     std::optional<std::string> open_marks;
     if (!wire::has_all_answers(run.row)) open_marks = marks->marks();
-    return results::AnswerSource{
+    results::AnswerSource source{
         std::move(data), *result, {task, compared_chunks(run, *result), std::move(open_marks)}};
+    if (run.read_thumbnail)
+      source.read_thumbnail = [&run](const Digest& name) {
+        return run.read_thumbnail(run.row, name);
+      };
+    return source;
   }
   return fail(Code::kNotFound, "the run has no finished task " + task);
 }

@@ -10,7 +10,6 @@
 #include "cli/output/terminal.h"
 #include "eval/text.h"
 #include "results/comparison/comparison_words.h"
-#include "results/summary/summary_words.h"
 
 namespace muster::cli {
 namespace {
@@ -26,13 +25,6 @@ std::string excerpt_within(size_t columns, const auto& excerpt) {
   return cut_to_columns(text, columns);
 }
 
-std::string listed_outcome(const results::TaskComparison& comparison, std::optional<double> score) {
-  if (!score) return "";
-  if (comparison.result->counts && !comparison.lower_is_better)
-    return *score > 0 ? "right" : "wrong";
-  return results::summary_number(*score, comparison.is_share) + (comparison.is_share ? "%" : "");
-}
-
 std::string padded_to(const std::string& text, size_t columns) {
   return text + std::string(columns - std::min(columns, display_columns(text)), ' ');
 }
@@ -40,8 +32,8 @@ std::string padded_to(const std::string& text, size_t columns) {
 void add_listed_pair(const results::TaskComparison& comparison, const results::AnswerPair& pair,
                      const std::vector<std::string>& names, ScreenText& screen) {
   const results::AnswerRow& row = pair.a.samples.front();
-  const std::string outcomes[] = {listed_outcome(comparison, pair.a.score),
-                                  listed_outcome(comparison, pair.b.score)};
+  const std::string outcomes[] = {results::outcome_text(comparison, pair.a),
+                                  results::outcome_text(comparison, pair.b)};
   // A right choice is the target itself.
   const bool shows_target = !row.labelled_target().empty() &&
                             !(row.pick && (outcomes[0] == "right" || outcomes[1] == "right"));
@@ -51,9 +43,8 @@ void add_listed_pair(const results::TaskComparison& comparison, const results::A
   std::string question;
   for (size_t room = question_rows * screen.columns() - display_columns(place); room > 1;
        room -= 2) {
-    question = place + excerpt_within(room, [&](size_t bytes) {
-                 return marked_excerpt(row.question, {}, bytes);
-               });
+    question = place + excerpt_within(
+                           room, [&](size_t bytes) { return question_excerpt(row.listed, bytes); });
     const std::vector<std::string> lines = lines_of_words(question, screen.columns());
     const auto fits = [&](const std::string& line) {
       return display_columns(line) <= screen.columns();

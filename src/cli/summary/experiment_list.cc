@@ -17,6 +17,7 @@
 #include "results/summary/summary_words.h"
 #include "wire/model/model_label.h"
 #include "wire/results/judge_check.h"
+#include "wire/results/metric_traits.h"
 #include "wire/results/thinking_notes.h"
 #include "wire/runs/experiment.h"
 #include "wire/runs/submitters.h"
@@ -33,6 +34,7 @@ struct ListedExperiment {
   std::vector<results::ModelResult> models{};
   std::vector<const pb::JobRow*> runs{};  // Those that exist.
   std::string id{};                       // Empty for a run that is in no experiment.
+  std::string title{};                    // The same.
 
   [[nodiscard]] bool is_in_progress() const {
     return std::ranges::any_of(runs, [](const pb::JobRow* row) {
@@ -44,6 +46,7 @@ struct ListedExperiment {
 ListedExperiment with_listed_runs(const pb::Experiment& experiment, const pb::JobList& list) {
   ListedExperiment listed{experiment.name(), experiment.started_at_ms()};
   listed.id = experiment.id();
+  listed.title = wire::experiment_title(experiment);
   for (const pb::ExperimentEntry& entry : experiment.entries()) {
     results::ModelResult model{entry.model(), {}, results::entry_variant(entry)};
     for (const pb::ExperimentRun& run : entry.runs()) {
@@ -130,7 +133,7 @@ ScreenText::Cell listed_result(const ListedExperiment& listed) {
     scores.push_back(*cell.score);
   }
   const auto text = [&](double score) {
-    return results::summary_number(score, row.is_share) + (row.is_share ? "%" : "");
+    return wire::score_number(score, row.is_share) + (row.is_share ? "%" : "");
   };
   if (scores.size() > 2)
     return {text(std::ranges::min(scores)) + " to " + text(std::ranges::max(scores))};
@@ -172,7 +175,7 @@ size_t add_experiment_list(std::span<const pb::Experiment> experiments, const pb
     if (rows.size() > kLatestExperiments && !listed.is_in_progress()) continue;
     const pb::JobRow& first = *listed.runs.front();
     std::string name = printable(listed.name);
-    if (name.empty()) name = wire::short_id(listed.runs.size() == 1 ? first.job() : listed.id);
+    if (name.empty()) name = listed.title.empty() ? wire::short_id(first.job()) : listed.title;
     if (!first.researcher().empty()) rows.front()[4].text = "USER";
     rows.push_back({{name + (first.request().is_private() ? " (private)" : "")},
                     {listed_models(listed)},

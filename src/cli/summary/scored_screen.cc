@@ -8,6 +8,7 @@
 #include "cli/summary/summary_text.h"
 #include "results/summary/value_rows.h"
 #include "wire/results/leading_metric.h"
+#include "wire/results/metric_traits.h"
 
 namespace muster::cli {
 
@@ -32,7 +33,7 @@ std::string ScoredScreen::text(const results::TaskColumns& columns, bool lists_t
     const pb::Metric& metric = *wire::find_metric(tasks_[i].metrics(), leading_[i]);
     summary.tasks.push_back({.task = printable(tasks_[i].task()),
                              .metric = printable(metric.name()),
-                             .is_share = results::is_share_score(tasks_[i], metric),
+                             .is_share = wire::is_share_score(tasks_[i], metric),
                              .cells = {{metric.value()}}});
   }
   results::add_value_rows(columns, {}, {}, summary);

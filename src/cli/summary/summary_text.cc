@@ -20,6 +20,7 @@
 #include "wire/results/document_count.h"
 #include "wire/results/grades.h"
 #include "wire/results/group_scores.h"
+#include "wire/results/metric_traits.h"
 #include "wire/results/partial_result.h"
 
 namespace muster::cli {
@@ -44,7 +45,7 @@ const char* word_of(Trend trend) {
 }
 
 std::string with_unit(double value, bool is_share) {
-  return results::summary_number(value, is_share) + (is_share ? "%" : "");
+  return wire::score_number(value, is_share) + (is_share ? "%" : "");
 }
 
 // Empty unless the score is the share of these documents that are right.
@@ -92,7 +93,7 @@ ScreenRow row_of_one_model(const pb::TaskResult& task, const SummaryScore& score
   ScreenRow row{{score.task}, {}, {}, {}, {metric_in_words(score.metric), Ink::kPlain, true}};
   std::vector<std::string> others;
   for (const pb::Metric& metric : task.metrics()) {
-    const std::string value = with_unit(metric.value(), results::is_share_score(task, metric));
+    const std::string value = with_unit(metric.value(), wire::is_share_score(task, metric));
     if (printable(metric.name()) != score.metric) {
       // An F1 and the share of valid JSON stay beside the score, however narrow the screen is.
       if ((wire::is_own_metric(metric.name()) && !metric.traits().is_mean()) ||
@@ -128,8 +129,7 @@ ScreenRow cells_of_own_value(const SummaryScore::Value& value, bool is_share, bo
 ScreenText::Cell score_cell(const ExperimentSummary& summary, const SummaryScore& row,
                             size_t model) {
   if (const auto& score = row.cells[model].score)
-    return {results::summary_number(*score, row.is_share),
-            row.is_at_chance ? Ink::kDim : Ink::kPlain};
+    return {wire::score_number(*score, row.is_share), row.is_at_chance ? Ink::kDim : Ink::kPlain};
   return {summary.models[model].state.empty() ? "none" : summary.models[model].state, Ink::kDim};
 }
 

@@ -50,6 +50,12 @@ Result<OpenedImage> open_image(std::string_view file) {
                                    " pixels, and the limit is 40 megapixels; scale it down");
 }
 
+Result<DecodedFile> decode_image(const OpenedImage& image, std::string_view file,
+                                 bool needs_pixels) {
+  if (image.type == kJpegType) return decode_jpeg(image.file.bytes, needs_pixels);
+  return image.type == kPngType ? decode_png(image.file.bytes) : decode_webp(file);
+}
+
 // The best file that fits. Fewer pixels are the last resort, because they change a model's tokens.
 Result<std::string> encode_with_loss(Picture picture, size_t max_bytes) {
   while (true) {
@@ -74,9 +80,7 @@ Result<PreparedFile> prepare_file(std::string_view file, size_t max_bytes) {
   MUSTER_TRY(OpenedImage image, open_image(file));
   const int orientation = orientation_in(image.file.exif);
   const bool is_jpeg = image.type == kJpegType;
-  MUSTER_TRY(DecodedFile decoded, is_jpeg ? decode_jpeg(image.file.bytes, orientation != 1)
-                                  : image.type == kPngType ? decode_png(image.file.bytes)
-                                                           : decode_webp(file));
+  MUSTER_TRY(DecodedFile decoded, decode_image(image, file, orientation != 1));
   const bool was_transparent = put_on_white(decoded.picture);
   if (!was_transparent && orientation == 1 && !decoded.is_unusual)
     return PreparedFile{std::move(image.file.bytes), FileChange::kOnlyMetadata};
@@ -87,6 +91,19 @@ Result<PreparedFile> prepare_file(std::string_view file, size_t max_bytes) {
   if (encoded) return PreparedFile{*std::move(encoded), FileChange::kEncoded};
   MUSTER_TRY(std::string reduced, encode_with_loss(std::move(picture), max_bytes));
   return PreparedFile{std::move(reduced), FileChange::kReduced};
+}
+
+Result<std::string> thumbnail_of(std::string_view file) {
+  constexpr size_t kMaxSide = 640;
+  constexpr int kQuality = 70;
+  MUSTER_TRY(const OpenedImage image, open_image(file));
+  MUSTER_TRY(DecodedFile decoded, decode_image(image, file, /*needs_pixels=*/true));
+  put_on_white(decoded.picture);
+  Picture picture = turned_upright(std::move(decoded.picture), orientation_in(image.file.exif));
+  while (std::max(picture.size.width, picture.size.height) > kMaxSide) picture = halved(picture);
+  auto encoded = encode_jpeg(picture, {kQuality, /*has_coarse_colour=*/true}, kMaxImageBytes);
+  if (!encoded) return fail(too_large_image());
+  return *std::move(encoded);
 }
 
 Status check_has_no_photo(std::string_view text) {

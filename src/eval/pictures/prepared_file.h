@@ -35,4 +35,8 @@ Status check_has_no_photo(std::string_view text);
 // For a PNG or JPEG file.
 std::string without_metadata(std::string_view file);
 
+// A JPEG file of at most 640 pixels on a side, for a report. `file` has been prepared. Errors are
+// those of prepare_file().
+Result<std::string> thumbnail_of(std::string_view file);
+
 }  // namespace muster::eval

@@ -204,6 +204,10 @@ std::string ItemQuestion::last_turn() const {
 
 std::string ItemQuestion::shown() const { return part_ != nullptr ? *part_ : text(); }
 
+std::string ItemQuestion::shown_turn() const {
+  return whole_ != nullptr && row() != nullptr ? std::string(last_user_turn(*whole_)) : shown();
+}
+
 bool ItemQuestion::shows_prompt() const {
   return whole_ == nullptr && part_ == nullptr && !item_->requests.empty() &&
          !is_rolling_item(*item_) && last_user_message(item_->messages).empty();

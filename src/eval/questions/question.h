@@ -50,6 +50,8 @@ class ItemQuestion {
   // What a reader is shown: text(), or the part of it that the document has, such as a sentence
   // without the template around it.
   [[nodiscard]] std::string shown() const;
+  // shown(), but of a file's conversation only the user's last turn.
+  [[nodiscard]] std::string shown_turn() const;
   // Whether shown() is a prompt, which has its question at the end.
   [[nodiscard]] bool shows_prompt() const;
   // The text whose end the model predicts, as in LAMBADA. Otherwise it is empty.

@@ -79,6 +79,24 @@ Page read_page(soci::session& sql, const std::string& query, const std::vector<s
   return page;
 }
 
+// A deleted account leaves no name behind, but its tokens are revoked. So a name counts as deleted
+// if it has neither an account nor a token that still works.
+std::vector<pb::SetAccount> read_inactive_accounts(soci::session& sql) {
+  std::vector<pb::SetAccount> accounts;
+  const auto add = [&](pb::SetAccount::State state, const char* query) {
+    for (const std::string& name : soci::rowset<std::string>(sql.prepare << query)) {
+      accounts.emplace_back().set_name(name);
+      accounts.back().set_state(state);
+    }
+  };
+  add(pb::SetAccount::STATE_DISABLED,
+      "SELECT name FROM users WHERE disabled_ms <> 0 AND deleted_ms = 0");
+  add(pb::SetAccount::STATE_DELETED,
+      "SELECT researcher FROM jobs UNION SELECT owner FROM machine_owners EXCEPT SELECT name_key "
+      "FROM users EXCEPT SELECT owner FROM join_tokens WHERE revoked_ms = 0");
+  return accounts;
+}
+
 }  // namespace
 
 void ServerTables::take_over() {
@@ -109,6 +127,7 @@ Result<roles::server::ServerState> ServerTables::load(int64_t today_ms) {
                                "job, number",
                                {}}));
   MUSTER_TRY(state.tokens, read<pb::TokenRow>({"", "token", {}}));
+  state.accounts = read_inactive_accounts(connection_.session());
   MUSTER_TRY_STATUS(visit<pb::JobRow>(
       {"accepted_ms > " + std::to_string(today_ms), "job, run", {}, SIZE_MAX, true},
       [&](const pb::JobRow& row) {

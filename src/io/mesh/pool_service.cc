@@ -224,13 +224,13 @@ class Watching final : public grpc::ServerWriteReactor<pb::JobUpdate>, public Ca
   std::shared_ptr<Watching> self_;
 };
 
-// Whether the run has texts that the website shows only to its owner, who may have no account.
+// Whether visitors lack the run or its texts. Its submitter may have no account.
 bool needs_link_key(const pb::JobRequest& request) {
   pb::JobRow run;
   *run.mutable_request() = request;
   *run.mutable_model() = request.directory_pin();
   *run.mutable_model()->mutable_options() = request.options();
-  return wire::has_owner_texts(run);
+  return wire::is_lab_run(run) || wire::has_owner_texts(run);
 }
 
 // Empty if `secret` is.
@@ -379,6 +379,14 @@ grpc::ServerUnaryReactor* PoolService::RevokeToken(grpc::CallbackServerContext* 
   *ask.mutable_revoke_token() = *request;
   return start(*context, std::move(ask),
                [reply](const pb::Envelope& e) { *reply = e.revoke_token_reply(); });
+}
+
+grpc::ServerUnaryReactor* PoolService::SetAccount(grpc::CallbackServerContext* context,
+                                                  const pb::SetAccount* request,
+                                                  pb::SetAccountReply*) {
+  pb::Envelope ask;
+  *ask.mutable_set_account() = *request;
+  return start(*context, std::move(ask), [](const pb::Envelope&) {});
 }
 
 grpc::ServerUnaryReactor* PoolService::TrustToken(grpc::CallbackServerContext* context,

@@ -46,6 +46,8 @@ class PoolService final : public pb::Pool::CallbackService {
   grpc::ServerUnaryReactor* RevokeToken(grpc::CallbackServerContext*,
                                         const pb::RevokeToken* request,
                                         pb::RevokeTokenReply* reply) override;
+  grpc::ServerUnaryReactor* SetAccount(grpc::CallbackServerContext*, const pb::SetAccount* request,
+                                       pb::SetAccountReply*) override;
   grpc::ServerUnaryReactor* TrustToken(grpc::CallbackServerContext*, const pb::TrustToken* request,
                                        pb::RevokeTokenReply* reply) override;
   grpc::ServerUnaryReactor* TrustMachine(grpc::CallbackServerContext*,

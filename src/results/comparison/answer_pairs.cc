@@ -99,6 +99,17 @@ Status read_answer_pairs(const TaskComparison& comparison, AnswerSource a, Answe
   return {};
 }
 
+bool has_shares(const TaskComparison& comparison) {
+  return comparison.is_share ||
+         (comparison.result && comparison.result->counts && !comparison.lower_is_better);
+}
+
+std::string outcome_text(const TaskComparison& comparison, const AnswerPair::Side& side) {
+  if (!side.score) return "";
+  const std::string credit = credit_text(*side.score, has_shares(comparison));
+  return !credit.empty() ? credit : *side.score > 0 ? "right" : "wrong";
+}
+
 Json answer_pair_json(const AnswerPair& pair) {
   const AnswerRow& first = pair.a.samples.front();
   const auto or_null = [](const std::string& text) { return text.empty() ? Json() : Json(text); };

@@ -29,6 +29,12 @@ enum class PairFilter : uint8_t { kAll, kChanged, kBetter, kWorse, kOtherText };
 Status read_answer_pairs(const TaskComparison& comparison, AnswerSource a, AnswerSource b,
                          PairFilter filter, const std::function<void(const AnswerPair&)>& take);
 
+// "right", "wrong", or as credit_text(). Empty without a score.
+std::string outcome_text(const TaskComparison& comparison, const AnswerPair::Side& side);
+
+// Whether the comparison's values are shares, as credit_text() takes it.
+bool has_shares(const TaskComparison& comparison);
+
 // The question, the target and the columns are those of run A.
 Json answer_pair_json(const AnswerPair& pair);
 

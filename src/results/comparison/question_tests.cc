@@ -6,6 +6,7 @@
 
 #include "eval/questions/question_key.h"
 #include "results/score_interval.h"
+#include "wire/results/metric_traits.h"
 
 namespace muster::results {
 namespace {
@@ -116,7 +117,7 @@ void describe_metric(const pb::TaskResult& task, const pb::Metric* of_a, const p
   out.direction_is_unknown =
       traits.direction_is_unknown() && (of_b == nullptr || of_b->traits().direction_is_unknown());
   out.is_share =
-      wire::traits_of(task.task(), *of_a).is_proportion() || is_share_metric(task, *of_a);
+      wire::traits_of(task.task(), *of_a).is_proportion() || wire::is_share_metric(task, *of_a);
 }
 
 int64_t average_by_question(TaskComparison& out, bool skips_unknown) {

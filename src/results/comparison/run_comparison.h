@@ -47,10 +47,11 @@ struct RunItems {
   std::vector<pb::TaskMarks> tasks;
   // Verdicts that are not stored with the run, and replace the stored ones. Usually empty.
   std::vector<pb::ItemScores> scores{};
-  // A client sets these two, because the runs that it compares may lie in different places.
+  // A client sets these three, because the runs that it compares may lie in different places.
   std::function<Result<eval::TaskData>(const pb::JobRow&, const pb::TaskResult&)> read_task{};
   std::function<Result<pb::ItemChunk>(const pb::JobRow&, const pb::TaskResult&, uint32_t item)>
       read_chunk{};
+  std::function<Result<std::string>(const pb::JobRow&, const Digest& name)> read_thumbnail{};
 };
 
 // The name under which a task with choices is compared by RightAnswerBits.

@@ -9,8 +9,10 @@
 #include <set>
 #include <utility>
 
+#include "eval/images/data_url.h"
 #include "eval/images/markers.h"
 #include "eval/text.h"
+#include "results/report/report_groups.h"
 #include "results/text_excerpt.h"
 #include "wire/job_options.h"
 #include "wire/results/document_count.h"
@@ -134,8 +136,11 @@ Json reported_question_json(const AnswerRow& row, size_t members) {
     choices.push_back(choice_label(i) + ". " + row.choices[i]);
   for (const auto& column : row.columns.items())
     columns.push_back(Json::array({column.key(), wire::plain_text(column.value())}));
+  const std::string listed = row.listed.text();
+  const bool is_whole = listed.ends_with(row.question);
   return {{"id", row.doc_id},
-          {"question", eval::replace_image_markers(row.question, eval::kImageLabel)},
+          {"question", listed},
+          {"whole", is_whole ? "" : row.question},
           {"choices", std::move(choices)},
           {"target", row.labelled_target()},
           {"columns", std::move(columns)},
@@ -156,7 +161,7 @@ Json reported_answer_json(const std::vector<AnswerRow>& samples) {
   Json answer{{"right", 2 * right > std::ssize(samples)},
               {"has_verdict", row.is_right.has_value() || row.score.has_value()},
               {"text", std::move(text)}};
-  if (!row.is_right && row.score) answer["credit"] = *row.score;
+  if (const std::string credit = row.credit(); !credit.empty()) answer["credit_text"] = credit;
   if (samples.size() > 1) answer["samples"] = {{"count", samples.size()}, {"right", right}};
   return answer;
 }
@@ -172,6 +177,7 @@ bool cut_json_text(Json& text, size_t bytes, bool keeps_end = false) {
 // Returns whether it has cut one of the texts.
 bool cut_reported_question(Json& question, size_t bytes) {
   bool is_cut = cut_json_text(question["question"], bytes, true);
+  is_cut |= cut_json_text(question["whole"], bytes, true);
   is_cut |= cut_json_text(question["target"], bytes);
   for (Json& choice : question["choices"]) is_cut |= cut_json_text(choice, bytes);
   for (Json& column : question["columns"]) is_cut |= cut_json_text(column[1], bytes);
@@ -202,12 +208,14 @@ class ReportAnswerReader {
     MUSTER_TRY(const std::vector<size_t> listed, listed_documents(sources_, task, changed));
     Json questions = std::vector<Json>(listed.size()), runs = Json::array();
     std::vector<size_t> first_texts(listed.size());
+    std::vector<ReportedSide> sides;
     for (size_t index = 0; index < task.members.size(); ++index) {
       const ReportedTask::Member& member = task.members[index];
       runs.push_back(member.run);
       MUSTER_TRY(AnswerSource source, sources_.answers(member.run, member.task));
       const std::vector<size_t> starts = document_starts(source.task, source.result);
-      for (const auto& [document, place] : places_of(member, listed)) {
+      sides.push_back({member.run, member.task, places_of(member, listed)});
+      for (const auto& [document, place] : sides.back().places) {
         if (document + 1 >= starts.size())
           return fail(Code::kDataLoss, "the job's pages lack some of its items");
         MUSTER_TRY(
@@ -218,6 +226,7 @@ class ReportAnswerReader {
         if (index == 0) {
           question = reported_question_json(read.samples.front(), task.members.size());
           first_texts[place] = text;
+          if (source.task.has_images()) add_images(question, source);
         } else if (member.paired->result ? changed.contains(listed[place])
                                          : text != first_texts[place]) {
           question["has_changed"] = true;
@@ -227,10 +236,12 @@ class ReportAnswerReader {
         is_cut_ |= cut_reported_question(question, text_bytes_);
       }
     }
-    return Json{{"task", task.members.front().task},
-                {"runs", std::move(runs)},
-                {"total", task.documents},
-                {"questions", std::move(questions)}};
+    Json json{{"task", task.members.front().task},
+              {"runs", std::move(runs)},
+              {"total", task.documents},
+              {"questions", std::move(questions)}};
+    MUSTER_TRY_STATUS(add_reported_groups(sources_, sides, json));
+    return json;
   }
 
   // Cuts the longest texts until all fit.
@@ -250,12 +261,30 @@ class ReportAnswerReader {
       answers.left_out.push_back("Texts are cut where … stands: each part has at most " +
                                  std::to_string(text_bytes_) + " bytes.");
     }
+    answers.images = std::move(images_);
+    if (lacks_images_) answers.left_out.emplace_back("Some images are left out, and read [image].");
     if (has_samples_) answers.left_out.emplace_back("Only a question's first sample is shown.");
   }
 
  private:
   static constexpr size_t kRoomyAnswers = 1000, kHeadroom = 8, kMaxTextBytes = 100'000,
                           kMinTextBytes = 24;
+
+  void add_images(const Json& question, const AnswerSource& source) {
+    for (const eval::ImageMarker& marker :
+         eval::find_image_markers(question.dump(-1, ' ', false, Json::error_handler_t::replace))) {
+      if (images_.contains(marker.digest.hex())) continue;
+      const bool has_room =
+          images_.size() < kMaxReportImages && image_bytes_ < kMaxReportImageBytes;
+      const std::string file = has_room && source.read_thumbnail
+                                   ? source.read_thumbnail(marker.digest).value_or("")
+                                   : "";
+      lacks_images_ |= file.empty();
+      if (file.empty()) continue;
+      image_bytes_ += file.size();
+      images_[marker.digest.hex()] = eval::to_data_url(file);
+    }
+  }
 
   // The place in `listed` of each of the member's documents that belongs there.
   static std::map<size_t, size_t> places_of(const ReportedTask::Member& member,
@@ -275,7 +304,9 @@ class ReportAnswerReader {
   const ReportSources& sources_;
   const size_t room_;
   size_t text_bytes_;
-  bool is_cut_ = false, has_samples_ = false;
+  Json images_ = Json::object();
+  size_t image_bytes_ = 0;
+  bool is_cut_ = false, has_samples_ = false, lacks_images_ = false;
 };
 
 void note_unlisted_questions(const std::vector<ReportedTask>& tasks,

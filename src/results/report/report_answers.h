@@ -14,8 +14,12 @@ inline constexpr size_t kMaxReportAnswers = 4000;
 // Of the JSON, for each answer. A report with fewer than 1,000 answers gets the room of 1,000.
 inline constexpr size_t kReportBytesPerAnswer = 2500;
 
+// The first images of the listed questions are embedded as thumbnails, up to both limits.
+inline constexpr size_t kMaxReportImages = 500, kMaxReportImageBytes = size_t{12} << 20U;
+
 struct ReportAnswers {
   Json tasks;                         // `TaskAnswers[]` in site/src/report/data.ts.
+  Json images = Json::object();       // A data URL for each image's digest.
   std::vector<std::string> left_out;  // A sentence for each kind of omission.
 };
 

@@ -161,6 +161,7 @@ Result<Json> report_data(ReportSources sources) {
       {"comparisons", std::move(comparisons)},
       {"series", sources.comparisons.empty() ? reported_series_json(sources) : Json::array()},
       {"answers", std::move(answers.tasks)},
+      {"images", std::move(answers.images)},
       {"warnings", warnings},
       {"left_out", answers.left_out}};
 }

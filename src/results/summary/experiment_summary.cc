@@ -11,6 +11,7 @@
 #include "results/main_scores.h"
 #include "results/score_interval.h"
 #include "results/summary/summary_notes.h"
+#include "wire/results/metric_traits.h"
 
 namespace muster::results {
 namespace {
@@ -104,7 +105,7 @@ class Summarizer {
         }
         if (row.metric != score.metric.name()) continue;
         row.cells[model].score = score.metric.value();
-        row.is_share = row.is_share && is_share_score(score.task, score.metric);
+        row.is_share = row.is_share && wire::is_share_score(score.task, score.metric);
         if (const auto own = interval_of(score.task, score.metric); own && models_.size() == 1)
           row.cells[model].interval = own->wide;
       }
@@ -209,12 +210,6 @@ bool ExperimentSummary::has_losses() const {
   return models.size() == 2 && std::ranges::any_of(tasks, [](const SummaryScore& row) {
            return row.cells[1].change && row.cells[1].change->loss_ratio;
          });
-}
-
-bool is_share_score(const pb::TaskResult& task, const pb::Metric& metric) {
-  const pb::MetricTraits traits = wire::traits_of(task.task(), metric);
-  return (traits.is_proportion() || is_share_metric(task, metric)) && !traits.lower_is_better() &&
-         !traits.direction_is_unknown() && metric.value() >= 0 && metric.value() <= 1;
 }
 
 ScoreChange score_change(const TaskComparison& one, double level) {

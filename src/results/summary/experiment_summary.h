@@ -22,6 +22,11 @@ struct ScoreChange {
   std::optional<double> loss_ratio{};  // Of the loss on the right answers. 2: it has doubled.
   bool has_far_higher_loss = false;    // It has clearly risen by half or more.
   bool is_at_floor = false;  // It would be clear, but the higher score is not above the floor.
+
+  // Its interval excludes 0, but it is not clear after the correction for all tests.
+  [[nodiscard]] bool may_be_chance() const {
+    return trend == Trend::kUnclear && interval && (interval->low > 0 || interval->high < 0);
+  }
 };
 
 // A task, a group that stands for its tasks, or the mean of those. A KL divergence is no score.
@@ -44,6 +49,7 @@ struct SummaryScore {
     std::string name;
     std::vector<std::string> notes{};
     std::vector<Value> values{};  // If a screen has no room for all, the worst come first.
+    std::string part{};           // As part_name(). Empty for a user's column.
     size_t shown = 0;             // The number that a screen shows.
   };
   std::string task, metric;
@@ -77,9 +83,6 @@ struct ExperimentSummary {
   // Whether there are two models, and some task has their loss ratio.
   [[nodiscard]] bool has_losses() const;
 };
-
-// As SummaryScore::is_share.
-bool is_share_score(const pb::TaskResult& task, const pb::Metric& metric);
 
 // The change is clear if its p-value is below `level`. The comparison has both scores.
 ScoreChange score_change(const TaskComparison& one, double level);

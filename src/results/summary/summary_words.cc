@@ -12,6 +12,7 @@
 #include "base/printable.h"
 #include "results/comparison/comparison_words.h"
 #include "wire/results/grades.h"
+#include "wire/results/metric_traits.h"
 
 namespace muster::results {
 namespace {
@@ -46,12 +47,10 @@ std::string bounds_in_words(const ExperimentSummary& summary, size_t model) {
   const SummaryScore& row = summary.mean ? *summary.mean : summary.tasks.front();
   const auto& change = row.cells[model].change;
   if (!change || !change->interval) return "";
-  const bool seems_clear =
-      change->trend == Trend::kUnclear && (change->interval->low > 0 || change->interval->high < 0);
   return fmt::format(" ({}{}{}{})", summary.mean ? "mean " : "",
                      summary_interval(*change->interval, row.is_share),
                      row.is_share ? " points" : "",
-                     seems_clear ? ", which may be chance among this many tests" : "");
+                     change->may_be_chance() ? ", which may be chance among this many tests" : "");
 }
 
 // Empty unless only the floor keeps a change from being clear.
@@ -208,12 +207,8 @@ std::string metric_in_words(const std::string& metric) {
   return name.filter == "none" ? name.metric : fmt::format("{} ({})", name.metric, name.filter);
 }
 
-std::string summary_number(double value, bool is_share) {
-  return is_share ? fmt::format("{:.1f}", 100 * value) : fmt::format("{:.4g}", value);
-}
-
 std::string summary_change(double difference, bool is_share) {
-  std::string size = summary_number(std::abs(difference), is_share);
+  std::string size = wire::score_number(std::abs(difference), is_share);
   if (size.find_first_not_of("0.") == std::string::npos) return size;
   return (difference < 0 ? "-" : "+") + size;
 }
@@ -223,7 +218,8 @@ std::string summary_interval(const eval::Interval& interval, bool is_share) {
 }
 
 std::string summary_range(const eval::Interval& interval, bool is_share) {
-  return summary_number(interval.low, is_share) + " to " + summary_number(interval.high, is_share);
+  return wire::score_number(interval.low, is_share) + " to " +
+         wire::score_number(interval.high, is_share);
 }
 
 std::vector<VerdictSentence> verdict_sentences(const ExperimentSummary& summary) {

@@ -10,9 +10,7 @@ namespace muster::results {
 // "exact_match (strict-match)"
 std::string metric_in_words(const std::string& metric);
 
-// A share in percent, as in "32.5", or another score with four significant digits.
-std::string summary_number(double value, bool is_share);
-// The same with its sign, unless it rounds to 0.
+// As wire::score_number() with its sign, unless it rounds to 0.
 std::string summary_change(double difference, bool is_share);
 // "-6.9 to +1.9"
 std::string summary_interval(const eval::Interval& interval, bool is_share);

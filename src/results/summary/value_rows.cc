@@ -18,6 +18,7 @@ constexpr size_t kMaxWholeValues = 12, kWorstValues = 8;
 
 SummaryScore::Column own_value_rows(const TaskColumn& column, const SummaryScore& row) {
   SummaryScore::Column rows{printable(column.cells.name)};
+  rows.part = part_name(column.part);
   for (const std::string& note : column.cells.notes) rows.notes.push_back(printable(note, 1000));
   for (const ValueScore& own : scores_by_value(column.cells, column.scores)) {
     SummaryScore::Value& value = rows.values.emplace_back(SummaryScore::Value{

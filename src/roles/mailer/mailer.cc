@@ -211,7 +211,8 @@ void Mailer::send(Letter letter, Effects& effects) {
                 as_html(said, options_.site),
                 "",
                 letter.mails.front().message_id};
-  if (!token.empty() && !options_.site.url.empty()) {
+  // A mail program sends this token in a request, which RFC 8058 allows only over HTTPS.
+  if (!token.empty() && options_.site.url.starts_with("https://")) {
     mail.unsubscribe = options_.site.url + "/unsubscribe?token=" + token;
   }
   effects.run.emplace_back(std::move(mail));

@@ -20,6 +20,7 @@
 #include "roles/server/run_changes.h"
 #include "roles/server/state/client_replies.h"
 #include "roles/server/state/job_row.h"
+#include "roles/server/state/leaving.h"
 #include "roles/server/stored_result.h"
 #include "roles/server/weights_access.h"
 #include "wire/envelope.h"
@@ -29,8 +30,10 @@
 #include "wire/most_asked.h"
 #include "wire/release.h"
 #include "wire/route.h"
+#include "wire/runs/redundancy.h"
 #include "wire/runs/run_name.h"
 #include "wire/runs/submitters.h"
+#include "wire/runs/waiting_words.h"
 #include "wire/task_options.h"
 
 namespace muster::roles::server {
@@ -54,8 +57,14 @@ Error lacks_lm_eval() {
 }
 
 // For a request whose model must be looked up.
-Error no_coordinator(const Nodes& nodes) {
-  const WaitReason wait = nodes.coordinator_wait();
+Error no_coordinator(const Situation& pool) {
+  if (has_paused_coordinator(pool.nodes, pool.standings)) {
+    return {Code::kTryLater,
+            std::string(wire::kCoordinatorIsPaused) +
+                "; its owner or an operator can end that with 'muster machine resume'",
+            Cause::kNoCoordinator};
+  }
+  const WaitReason wait = pool.nodes.coordinator_wait();
   if (wait.cause == Cause::kCoordinatorRefused)
     return {Code::kTryLater, wait.text + " before the job can be accepted", wait.cause};
   return {Code::kTryLater,
@@ -67,12 +76,8 @@ Error no_coordinator(const Nodes& nodes) {
 // What is asked for, with what it leaves to the server.
 pb::JobRequest complete(pb::JobRequest request) {
   if (request.redundancy() == 0) request.set_redundancy(kDefaultRedundancy);
-  if (request.quorum_wait_ms() == 0) request.set_quorum_wait_ms(kDefaultQuorumWaitMs);
+  if (request.quorum_wait_ms() == 0) request.set_quorum_wait_ms(wire::kDefaultQuorumWaitMs);
   return request;
-}
-
-wire::JobViewer viewer_of_call(const pb::Envelope& call) {
-  return wire::job_viewer_of(acting_holder(call));
 }
 
 // Whether the request gets the stored run instead of a new one.
@@ -138,6 +143,8 @@ void Calls::on_call(Instant now, const pb::Envelope& call, Effects& effects) {
       return machines.on_remove(call, effects);
     case pb::Envelope::kRevokeToken:
       return parts_.tokens.revoke(start_.unix_ms(now), call, effects);
+    case pb::Envelope::kSetAccount:
+      return on_set_account(call, effects);
     case pb::Envelope::kTrustToken:
       return parts_.tokens.trust(call, effects);
     case pb::Envelope::kTrustMachine:
@@ -208,6 +215,21 @@ void Calls::on_revoked(const std::string& token, const std::string& why, Effects
   submissions_.refuse(token, why, effects);
 }
 
+void Calls::on_set_account(const pb::Envelope& call, Effects& effects) {
+  parts_.tokens.set_account(call.set_account());
+  for (const std::string& token : parts_.tokens.suspended_logins(call.set_account().name()))
+    on_revoked(token, "its owner's account is disabled", effects);
+  pb::Envelope reply = to_client(call.from().machine());
+  reply.mutable_set_account_reply();
+  effects.send.push_back({std::move(reply)});
+}
+
+wire::JobViewer Calls::viewer_of_call(const pb::Envelope& call) const {
+  wire::JobViewer viewer = wire::job_viewer_of(acting_holder(call));
+  if (!viewer.sees_all) viewer.withheld_names = &parts_.tokens.former_users();
+  return viewer;
+}
+
 void Calls::expire(Instant now, Effects& effects) {
   submissions_.expire(now, effects);
   const auto find = [this](const std::string& id) {
@@ -266,7 +288,7 @@ void Calls::on_submit(Instant now, const pb::Envelope& call, Effects& effects) {
   }
   if (!needs_look_up(request)) return accept(now, call, nullptr, effects);
   if (coordinator.empty())
-    return effects.send.push_back({submit_failure(client, no_coordinator(pool_.nodes))});
+    return effects.send.push_back({submit_failure(client, no_coordinator(pool_))});
   submissions_.look_up(now, coordinator, {client, call.submit(), call.holder()}, effects);
 }
 

@@ -81,6 +81,8 @@ class Calls {
  private:
   void hang_up(const std::string& client);
 
+  [[nodiscard]] wire::JobViewer viewer_of_call(const pb::Envelope& call) const;
+  void on_set_account(const pb::Envelope& call, Effects& effects);
   void on_get_status(Instant now, const pb::Envelope& call, Effects& effects) const;
 
   // An order, until its run begins. `found`: what the database has of the job; null: it was not

@@ -30,8 +30,11 @@ std::string explain_running(const Situation& pool, const JobTable::Job& job,
   if (row.run() == 0) return "waits for the database: the job is accepted once it is stored";
   if (!job.cannot_write.empty()) return "waits: " + job.cannot_write;
   if (waiting_cause(row) == Cause::kCoordinatorRefused) return row.reason();
-  if (row.coordinator().empty() && !job.is_queued())
+  if (row.coordinator().empty() && !job.is_queued()) {
+    if (has_paused_coordinator(pool.nodes, pool.standings))
+      return std::string("waits: ") + wire::kCoordinatorIsPaused;
     return "waits for a coordinator: none is connected";
+  }
   if (!row.reason().empty()) {
     pb::JobRow shown = wire::without_tasks(row);
     wire::hide_jobs_ahead(viewer, shown);
@@ -131,7 +134,8 @@ std::string WhyIdle::why_not_lent(const std::string& machine, const Nodes::Node&
 
 std::string state_of(const Situation& pool, const std::string& machine, const Nodes::Node& node,
                      const wire::JobViewer& viewer) {
-  if (node.hello.role_flag() == pb::ROLE_FLAG_COORDINATOR) return "coordinator";
+  if (node.hello.role_flag() == pb::ROLE_FLAG_COORDINATOR)
+    return pool.standings.is_paused(machine) ? "coordinator, paused" : "coordinator";
   const std::string stores = pool.view.describe(machine);
   const std::string& job = pool.loans.job_of(machine);
   std::string works;

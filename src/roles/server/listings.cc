@@ -133,6 +133,7 @@ pb::Machine describe(const Situation& pool, const WhyIdle& why, const std::strin
   pool.standings.describe(out);
   pool.sightings.describe(out);
   if (node == nullptr) describe_refusal(pool, out);
+  out.set_owner(wire::shown_user_name(viewer, out.owner()));
   if (out.has_hardware() && !viewer.sees_all) out.mutable_hardware()->clear_host();
   if (node == nullptr) return out;
   out.clear_last_seen_ms();  // Of one that leaves the row has it already.

@@ -8,10 +8,13 @@
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
 #include "wire/pool_role.h"
+#include "wire/results/document_count.h"
 #include "wire/results/group_scores.h"
 #include "wire/results/leading_metric.h"
+#include "wire/results/metric_traits.h"
 #include "wire/results/result_table.h"
 #include "wire/route.h"
+#include "wire/runs/submitters.h"
 #include "wire/runs/waiting_words.h"
 #include "wire/short_id.h"
 #include "wire/task_selection.h"
@@ -41,19 +44,28 @@ Json data_of(const pb::JobRow& row) {
             {"model", wire::public_model_name(row.model())},
             {"tasks", wire::selection_of(row.request())}};
   if (wire::route_of(row).is_upload()) data["uploaded"] = true;
+  if (const std::string name = wire::run_name({.name = row.researcher()}, row); !name.empty())
+    data["run_name"] = name;
   return data;
 }
 std::string run_id(const pb::JobRow& row) { return row.job() + "." + std::to_string(row.run()); }
 
-// The table that `muster run` prints, and the main metric of each task or group.
+// The leading score of each task or group, in the unit of the terminal's summary.
 Json results_of(const pb::JobResult& result) {
-  const wire::ResultTable table = wire::result_table(result);
-  Json scores = Json::array();
+  Json scores = Json::array(),
+       table = Json::array({Json::array({"Task", "Score", "Metric", "Items"})});
   for (const pb::TaskResult& task : wire::outermost_scores(result)) {
-    if (const pb::Metric* metric = wire::leading_metric(task))
-      scores.push_back(wire::to_words(*metric));
+    const pb::Metric* metric = wire::leading_metric(task);
+    if (metric == nullptr) continue;
+    const std::string score =
+        wire::score_text(metric->value(), wire::is_share_score(task, *metric));
+    scores.push_back(wire::metric_words(*metric) + " " + score);
+    table.push_back({task.task(), score, wire::metric_words(*metric),
+                     std::to_string(wire::document_count(task))});
   }
-  return {{"table", table.rows}, {"classes", table.legend}, {"scores", std::move(scores)}};
+  return {{"table", std::move(table)},
+          {"classes", wire::result_table(result).legend},
+          {"scores", std::move(scores)}};
 }
 
 std::string why_quarantined(const pb::MachineRow& row, bool is_outvoted) {
@@ -100,6 +112,16 @@ std::optional<PostMail> mail_of_change(const pb::MachineRow& row, const pb::Mach
   const bool was_quarantined = before != nullptr && before->quarantined(),
              was_drained = before != nullptr && before->drained_at_ms() != 0;
   const bool is_news = row.quarantined() && !was_quarantined;
+  const bool was_removed = before != nullptr && before->removed_at_ms() != 0;
+  if (row.removed_at_ms() != 0 && !was_removed && !was_drained && !row.removed_by_owner() &&
+      !owner.empty()) {
+    return post("machine_quarantined", row.machine() + "." + std::to_string(tried_ms) + ".removed",
+                person(owner),
+                {{"machine", row.machine()},
+                 {"what", "removed"},
+                 {"reason", "an operator removed it from the pool"}},
+                now_ms);
+  }
   if (!is_news && (row.drained_at_ms() == 0 || was_drained)) return std::nullopt;
   // Else it is for no answer, though it may have been outvoted before.
   const bool is_outvoted =

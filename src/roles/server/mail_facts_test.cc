@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include "base/json.h"
-#include "wire/results/result_table.h"
 
 namespace muster::roles::server {
 namespace {
@@ -13,6 +12,8 @@ TEST(MailFacts, ARunThatIsDoneIsToldAsTheCommandLineTellsIt) {
   row.set_job("ab12");
   row.set_run(1);
   row.set_researcher("Ada");
+  row.add_submitters()->set_researcher("Ada");
+  row.mutable_submitters(0)->set_name("baseline");
   row.set_state(pb::JOB_STATE_DONE);
   pb::TaskResult& task = *row.mutable_result()->add_tasks();
   task.set_task("tinyHellaswag");
@@ -24,9 +25,9 @@ TEST(MailFacts, ARunThatIsDoneIsToldAsTheCommandLineTellsIt) {
   const auto mail = mail_of_end(row);
   ASSERT_TRUE(mail);
   const Json data = *parse_json(mail->data, 1 << 16);
-  EXPECT_EQ(data["table"], Json(wire::result_table(row.result()).rows));
-  EXPECT_EQ(data["table"][2][4], "acc_norm (raw)");
-  EXPECT_EQ(data["scores"], Json::array({"acc_norm (raw) 0.1600"}))
+  EXPECT_EQ(data["table"][1], Json::array({"tinyHellaswag", "16.0%", "acc_norm (raw)", "0"}));
+  EXPECT_EQ(data["run_name"], "baseline");
+  EXPECT_EQ(data["scores"], Json::array({"acc_norm (raw) 16.0%"}))
       << "the first metric does not stand for this task";
 }
 

@@ -200,7 +200,8 @@ TEST_F(NoticesTest, TheEndOfARunIsPostedWithItsRow) {
   row.set_state(pb::JOB_STATE_DONE);
   auto* task = row.mutable_result()->add_tasks();
   task->set_task("tinyMMLU");
-  task->add_metrics()->set_value(0.25);
+  task->add_metrics()->set_name("acc");
+  task->mutable_metrics(0)->set_value(0.25);
   Standings standings(3, ids);
   Nodes nodes(1);
   pb::JobRow goes_on = row, cancelled = row, nobodys = row;

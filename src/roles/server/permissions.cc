@@ -77,8 +77,8 @@ Status may_cancel(const pb::Holder& holder, const pb::JobRow& job) {
   if (!job.researcher().empty() && is_same_name(holder.owner(), job.researcher())) return {};
   if (job.researcher().empty())
     return fail(Code::kPermission, "only an operator may cancel that job");
-  return fail(Code::kPermission, "that job belongs to " + job.researcher() +
-                                     "; only they or an operator may cancel it");
+  return fail(Code::kPermission,
+              "that job belongs to another user; only they or an operator may cancel it");
 }
 
 Status may_read_items(const pb::Holder& holder, const pb::JobRow& job) {

@@ -63,7 +63,7 @@ TEST(Permissions, AJobIsEndedByWhoseItIsOrAnOperator) {
   EXPECT_TRUE(may_cancel(make_holder(pb::POOL_ROLE_RESEARCHER, "Alice"), job));
   EXPECT_TRUE(may_cancel(make_holder(pb::POOL_ROLE_OPERATOR, "boss"), job));
   EXPECT_EQ(may_cancel(make_holder(pb::POOL_ROLE_RESEARCHER, "bob"), job).error().message,
-            "that job belongs to alice; only they or an operator may cancel it");
+            "that job belongs to another user; only they or an operator may cancel it");
   job.set_researcher("");
   EXPECT_FALSE(may_cancel(make_holder(pb::POOL_ROLE_RESEARCHER, ""), job)) << "nobody's is not his";
   EXPECT_TRUE(may_cancel(make_holder(pb::POOL_ROLE_OPERATOR), job));

@@ -58,7 +58,9 @@ Status plan_hiding(const JobRuns& runs, ReviseJob& revision) {
 // A run bears the name of the researcher who began it, so a later submitter does not decide.
 Status plan_publishing(const JobRuns& runs, const wire::JobViewer& viewer,
                        const pb::ChangeJob& asked, ReviseJob& revision) {
-  revision.publishes = asked.publish();
+  using Published = ReviseJob::Published;
+  revision.publishes = asked.publish_scores() ? Published::kScores : Published::kNothing;
+  if (asked.publish()) revision.publishes = Published::kTexts;
   bool has_run_of_other = false;
   for (const pb::JobRow& run : runs) {
     if (asked.run() != 0 && run.run() != asked.run()) continue;
@@ -66,7 +68,7 @@ Status plan_publishing(const JobRuns& runs, const wire::JobViewer& viewer,
       has_run_of_other = true;
       continue;
     }
-    if (asked.publish()) MUSTER_TRY_STATUS(wire::check_publishable(run));
+    MUSTER_TRY_STATUS(wire::check_publishable(run, asked));
     revision.owners.push_back(owners_of_run(run));
   }
   if (!has_run_of_other || !revision.owners.empty()) return {};
@@ -156,7 +158,7 @@ Result<PlannedChange> plan_change(const std::vector<pb::JobRow>& runs,
     MUSTER_TRY_STATUS(plan_renaming(runs, viewer, asked, now_ms, revision));
   } else if (asked.make_private()) {
     MUSTER_TRY_STATUS(plan_hiding(runs, revision));
-  } else if (asked.has_publish()) {
+  } else if (wire::changes_publication(asked)) {
     MUSTER_TRY_STATUS(plan_publishing(runs, viewer, asked, revision));
   } else if (asked.remove()) {
     plan_removal(runs, viewer, asked.run(), revision);

@@ -7,6 +7,7 @@
 #include "roles/server/lending/least_busy.h"
 #include "roles/server/state/client_replies.h"
 #include "roles/server/state/job_row.h"
+#include "roles/server/state/leaving.h"
 #include "roles/server/state/partial_scores.h"
 #include "roles/server/state/work_history.h"
 #include "wire/bounds.h"
@@ -78,9 +79,13 @@ void Runs::assign(Instant now, Effects& effects) {
     }
     const std::string coordinator = next_coordinator(now, job);
     if (coordinator.empty()) {
-      if (parts_.jobs.set_reason(id, parts_.nodes.coordinator_wait()))
-        parts_.watchers.tell_progress(job.row, effects);
-      parts_.notices.note_reason(now, start_.unix_ms(now), job.row, "no coordinator is connected");
+      const bool is_paused = has_paused_coordinator(parts_.nodes, parts_.standings);
+      const WaitReason wait = is_paused
+                                  ? WaitReason{wire::kCoordinatorIsPaused, Cause::kNoCoordinator}
+                                  : parts_.nodes.coordinator_wait();
+      if (parts_.jobs.set_reason(id, wait)) parts_.watchers.tell_progress(job.row, effects);
+      parts_.notices.note_reason(now, start_.unix_ms(now), job.row,
+                                 is_paused ? wait.text : "no coordinator is connected");
       continue;
     }
     assign_to(now, job, coordinator, job.row.epoch() + 1, effects);

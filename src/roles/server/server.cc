@@ -69,6 +69,7 @@ Server::Server(ServerOptions options, ServerState state, Instant started)
   for (pb::Sighting& row : state.sightings) sightings_.restore(std::move(row));
   for (CountedRun& run : state.counted) limits_.restore(std::move(run));
   for (pb::TokenRow& row : state.tokens) tokens_.restore(std::move(row));
+  for (const pb::SetAccount& account : state.accounts) tokens_.set_account(account);
   for (pb::JobRow& row : state.live) jobs_.restore(std::move(row), options_.serves_one_command);
   for (pb::Reason& reason : state.reasons) {
     if (jobs_.find(reason.job()) != nullptr) reasons_.restore(std::move(reason));

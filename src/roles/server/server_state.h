@@ -50,7 +50,8 @@ struct ServerState {
   std::vector<pb::Sighting> sightings;
   std::vector<pb::Reason> reasons;  // Of the runs that go on, each job's in order.
   std::vector<pb::TokenRow> tokens;
-  std::vector<CountedRun> counted;  // Accepted within a day.
+  std::vector<CountedRun> counted;         // Accepted within a day.
+  std::vector<pb::SetAccount> accounts{};  // Those that are disabled or deleted.
 };
 
 }  // namespace muster::roles::server

@@ -13,12 +13,20 @@ constexpr std::string_view to_word(Registration registration) {
   return registration == Registration::kInvite ? "invite" : "closed";
 }
 
+// What the website serves over plain HTTP.
+enum class PlainHttp {
+  kPublicPages,  // Secrets need TLS, unless they stay on the client's machine.
+  kAll,
+  kNothing,  // The operator has given it a certificate.
+};
+
 struct AccessPolicy {
   Registration registration = Registration::kOpen;
   bool requires_sign_in = false;  // Visitors see nothing of the pool until they sign in.
   // Set by `muster view`, which has neither a pool nor accounts. Every path begins with this key,
   // and its holder owns all runs.
   std::string view_key{};
+  PlainHttp plain_http = PlainHttp::kPublicPages;
 
   [[nodiscard]] bool is_local() const { return !view_key.empty(); }
 };

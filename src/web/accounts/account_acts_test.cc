@@ -204,6 +204,7 @@ TEST_P(TransformersMachinesTest, RunWithAdapterIsAnotherJobAndHidesItsPath) {
   pb::ModelPart& adapter = *row.mutable_model()->mutable_options()->mutable_adapter();
   adapter.set_name("lora");
   adapter.set_path("/home/bob/lora");
+  row.set_has_published_scores(true);
   io::write_row(writer_->session(), row);
   EXPECT_EQ(estimate(ada)["same"], nullptr);
   const std::string job = ask("GET", "/jobs/" + row.job(), "").body;
@@ -331,6 +332,7 @@ TEST_P(AccountActsTest, WhereAModelLiesStrangersAreNotTold) {
   run.mutable_model()->set_path("/home/ada/tiny");
   run.mutable_model()->set_commit(std::string(64, 'a'));
   run.mutable_model()->set_dtype("float32");
+  run.set_has_published_scores(true);
   io::write_row(writer_->session(), run);
   const std::string path = "/jobs/0123456789abcdef/runs/1";
   const std::string command = "muster run --llm_name ";

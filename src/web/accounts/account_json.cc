@@ -1,6 +1,7 @@
 #include "web/accounts/account_json.h"
 
 #include "wire/pool_role.h"
+#include "wire/records/token_access.h"
 
 namespace muster::web {
 namespace {
@@ -90,6 +91,9 @@ Json join_token_json(const pb::TokenRow& row, int64_t now_ms) {
   }
   return {{"id", row.id()},
           {"prefix", io::TokenArchive::beginning_of(row.id())},
+          {"name", row.label()},
+          {"gives_access", wire::gives_access(row, now_ms)},
+          {"suspended", row.is_suspended()},
           {"role", wire::to_word(row.role())},
           {"owner", person_or_null(row.owner())},
           {"uses", row.uses()},

@@ -76,7 +76,7 @@ tl::expected<std::optional<Caller>, Problem> Accounts::who(const Request& reques
     return std::optional(std::move(*caller));
   }
   const auto word = session_word(request, from.is_secure);
-  if (!word) return std::optional<Caller>();
+  if (!word || transport(request) == Transport::kOpenNetwork) return std::optional<Caller>();
   auto found = sessions.find(*word, now_ms());
   if (!found) return problem(found.error());
   if (!*found) return std::optional<Caller>();

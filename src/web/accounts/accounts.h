@@ -19,6 +19,7 @@
 #include "web/accounts/passwords.h"
 #include "web/accounts/pool_acts.h"
 #include "web/accounts/rate_limits.h"
+#include "web/accounts/transport.h"
 #include "web/http/client.h"
 #include "web/http/request.h"
 #include "web/request/problem.h"
@@ -79,6 +80,9 @@ class Accounts {
 
   [[nodiscard]] Client client(const Request& request) const {
     return client_of(request, options_.trusted_proxies);
+  }
+  [[nodiscard]] Transport transport(const Request& request) const {
+    return transport_of(request, policy(), options_.trusted_proxies);
   }
   [[nodiscard]] int64_t now_ms() const { return options_.now_ms(); }
   [[nodiscard]] io::Asker asker(const Caller& caller) const {

@@ -378,18 +378,17 @@ TEST_P(AccountsTest, WhoIsSentAwayTakesNoTokenAlong) {
     return std::set<std::string>(revoked_.begin(), revoked_.end()).size();
   };
   EXPECT_EQ(make(ada), 201);
-  meanwhile_ = [&] { EXPECT_EQ(make(ada), 201) << "while her first is revoked"; };
   disable(ada);
-  EXPECT_EQ(revoked(), 2u);
+  EXPECT_EQ(revoked(), 0u) << "the server suspends it instead";
 
   EXPECT_EQ(make(eve), 201);
   meanwhile_ = [&] { EXPECT_EQ(make(eve), 201); };
   EXPECT_EQ(ask(eve, "POST", "/me/delete", {{"password", kPassword}}).status, 202);
-  EXPECT_EQ(revoked(), 4u);
+  EXPECT_EQ(revoked(), 2u);
 
   meanwhile_ = [&] { disable(bob); };
   EXPECT_EQ(make(bob), 401) << "the server had begun with it before";
-  EXPECT_EQ(revoked(), 5u);
+  EXPECT_EQ(revoked(), 3u);
 }
 
 // Of these clicks each waits until the server has answered the next one.

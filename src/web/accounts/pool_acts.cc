@@ -39,6 +39,7 @@ PoolActs bounded(PoolActs acts, size_t most) {
   bound(acts.remove_machine, most);
   bound(acts.pardon, most);
   if (acts.change_job) bound(acts.change_job, most);
+  if (acts.set_account) bound(acts.set_account, most);
   return acts;
 }
 

@@ -42,6 +42,7 @@ struct PoolActs {
       without_default_examples;
   // Null if runs cannot be changed.
   std::function<Result<pb::ChangeJobReply>(const pb::ChangeJob& asked)> change_job{};
+  std::function<Status(const pb::SetAccount& asked)> set_account{};  // May be null.
 };
 
 // The same, of which so many are under way at once, whichever they are: the next is refused with

@@ -36,8 +36,8 @@ tl::expected<Request, Problem> admit(Request request, const AccessPolicy& policy
   }
   if (!begins_with_key(target, policy.view_key)) {
     return problem(ProblemKind::kForbidden,
-                   "This address lacks the key. Open the link that 'muster view' printed. The key "
-                   "changes at every start.");
+                   "This address lacks the key, which changes at every start. Open the link that "
+                   "'muster view' printed last.");
   }
   target.segments.erase(target.segments.begin());
   return request;

@@ -47,6 +47,10 @@ tl::expected<void, Problem> check_password(Accounts& accounts, const io::Person&
 
 // Of an owner, however his name is spelled in them, for this role: whom they let in is sent away.
 Status revoke_tokens(Accounts& accounts, const std::string& owner, pb::PoolRole role);
+Status check_token_name(const std::string& name);
+// Tells the pool's server. A server that is down reads the account at its next start, so this fails
+// only if a token of the user would keep working meanwhile.
+Status report_account(Accounts& accounts, const std::string& name, pb::SetAccount::State state);
 // With a password go the tokens of its person's programs: who had stolen it may have made some.
 // Once the new one holds, since he could make others before. Machines stay. 503: the server did
 // not end them.

@@ -27,7 +27,7 @@ struct Caller;
 // asked on several threads.
 struct ApiSources {
   io::Archive& archive;
-  SharedBoard& board;
+  Boards& boards;
   EventLog& events;
   KeptReplies& kept;
   Accounts& accounts;

@@ -185,12 +185,12 @@ TEST(ProblemTest, EachKindHasAStatusOfItsOwn) {
 // Both ways: what is there is described, and what is described is there, or is said not to be yet.
 TEST(ApiDescription, IsOfTheRoutesThatThereAre) {
   io::Archive archive(io::DatabaseAddress::of_file(""));
-  SharedBoard board;
+  Boards boards;
   EventLog events("");
   KeptReplies kept;
   Accounts accounts({.database = io::DatabaseAddress::of_file("")});
   const Downloads downloads{Path()};
-  const Routes routes = api_routes({archive, board, events, kept, accounts, downloads, {}, {}});
+  const Routes routes = api_routes({archive, boards, events, kept, accounts, downloads, {}, {}});
   const auto description = parse_json(api_description(), 4 << 20);
   ASSERT_TRUE(description) << description.error().message;
   std::set<std::string> described, there;

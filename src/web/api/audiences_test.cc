@@ -38,12 +38,16 @@ std::vector<RouteAudience> route_audiences() {
   const std::string folder = "model { path: '/runs/step-1' } ";
   const std::string upload = "request { manifest: 'm' } ";
   const std::string gguf = "model { dtype: 'packed' options { gguf_file: 'm.gguf' } } ";
-  const std::string all = "VSGKAO";
+  const std::string all = "VSGKAO", lab = "SGKAO";
   return {
       {"a Hub model's template", chat, all, "GO", all},
-      {"a directory without a template", prompt + folder, all, "GO", all},
+      {"a directory without a template", prompt + folder, lab, "GO", lab},
+      {"the same with published scores", prompt + folder + "has_published_scores: true", lab, "GO",
+       lab},
+      {"an upload with published scores", chat + upload + "has_published_scores: true", "KAO",
+       "KAO", "AO"},
       {"a directory with a Hub tokenizer",
-       chat + folder + "model { options { tokenizer { name: 'org/t' } } }", all, "GO", all},
+       chat + folder + "model { options { tokenizer { name: 'org/t' } } }", lab, "GO", lab},
       {"a directory's template", chat + folder, "KAO", "O", "AO"},
       {"the same of a gated reader", chat + folder + "researcher: 'Gil'", "GKO", "GO", "GO"},
       {"the same of two submitters",
@@ -62,7 +66,7 @@ std::vector<RouteAudience> route_audiences() {
        "KAO", "AO"},
       {"a file with a template, or the plugin", chat + upload, "KAO", "KAO", "AO"},
       {"a file, or muster ask", upload, "KAO", "KAO", ""},
-      {"built-in tasks, which are never gated", folder, all, "", ""},
+      {"built-in tasks, which are never gated", folder, lab, "", ""},
   };
 }
 
@@ -195,7 +199,7 @@ TEST_P(AudiencesTest, AResearchersLinkOpensOneRunUntilItsTokenIsRevoked) {
       save_route(job, route.row, is_gated);
       const bool is_adas = has(route.texts, "A");
       expect_website(job, holder_of(wire::token_link_key("link", job, 1, adas)),
-                     !is_gated && is_adas && has(route.texts, "K"), has(route.system_prompt, "V"));
+                     !is_gated && is_adas && has(route.texts, "K"), has(route.system_prompt, "K"));
     }
   }
   save_route(kFirst, "request { manifest: 'm' }", false);
@@ -236,6 +240,7 @@ class QueueAudiencesTest : public AudiencesTest {
         waiting.mutable_queue()));
     AudiencesTest::SetUp();
     io::write_row(writer_->session(), stored);
+    io::write_row(writer_->session(), done_run("1111111111111111"));
     while (get("/pool").status == 503) std::this_thread::sleep_for(std::chrono::milliseconds(20));
   }
 };
@@ -288,7 +293,7 @@ INSTANTIATE_TEST_SUITE_P(Databases, QueueAudiencesTest, testing::Values(io::Kind
 TEST_P(AudiencesTest, ScoresStayRankedWithoutTheSystemPrompt) {
   const std::string chat =
       "request { lm_eval { apply_chat_template: true system_instruction: 'password' } } ";
-  const std::string own = chat + "model { path: '/runs/step-1' } ";
+  const std::string own = chat + "model { path: '/runs/step-1' } has_published_scores: true ";
   save_route(kFirst, own, false);
   save_route(kSecond, "request { lm_eval {} }", false);
   save_route("cc00000000000000",
@@ -315,12 +320,12 @@ TEST_P(AudiencesTest, ScoresStayRankedWithoutTheSystemPrompt) {
 TEST_P(AudiencesTest, LabelsQuotePromptsOnlyForTheOwnerAndOperators) {
   const std::string row =
       "request { manifest: 'm' prompt_template: 'recipe' lm_eval { system_instruction: 'password' "
-      "} } ";
+      "} } has_published_scores: true ";
   std::vector<Reader> readers = {{'K', "", {}}, {'V', "", {}}, join("Sam"),
                                  join("Gil"),   join("Ada"),   join("Olga", true)};
   readers[0].fields = std::string(kLinkKeysField) + ": " + wire::link_key("link", kFirst) + "\r\n";
   save_route(kFirst, row, false);
-  save_route(kSecond, "request { manifest: 'n' }", false);
+  save_route(kSecond, "request { manifest: 'n' } has_published_scores: true", false);
   const std::string run = std::string("/jobs/") + kFirst + "/runs/1";
   const Json id =
       get(run).json().at("task_details").at(0).at("scores").at(0).at("settings").at("id");
@@ -425,7 +430,9 @@ TEST_P(BoardAudiencesTest, OnlyAReaderOfBothRunsLearnsThatTwoPromptsAskTheSameQu
 
 TEST_P(BoardAudiencesTest, TheHubNameOfSharedWeightsIsForResearchers) {
   const std::string job = "ee00000000000000";
-  save_route(job, "model { name: 'tiny' path: '/hub/acme/tiny' shared {} }", false);
+  save_route(job,
+             "model { name: 'tiny' path: '/hub/acme/tiny' shared {} } has_published_scores: true",
+             false);
   EXPECT_EQ(board_of(1, "task=gsm8k").at("items").size(), 1U);
   add("Len", io::PersonRole::kLender);
   for (const Reader& reader :

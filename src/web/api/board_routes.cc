@@ -159,14 +159,14 @@ tl::expected<void, Problem> add_pinned(const ApiSources& sources, const Request&
   if (pin.empty()) return {};
   const std::string network = network_of(sources.accounts.client(request).address);
   MUSTER_ANSWER_DONE(sources.accounts.spend(kPinned, network));
-  return test_against(sources, pin, board);
+  return test_against(sources, pin, viewer_or_visitor(sources, request), board);
 }
 
 // What an answer is kept by: the board's revision and what was asked for. Names and values have any
 // character but those of control, so only between these nothing passes for something else.
 std::string name_of(uint64_t revision, const Request& request,
                     const std::optional<Caller>& caller) {
-  std::string asked = may_see_hub_copies(caller) ? "\t" : "";
+  std::string asked = may_see_hub_copies(caller) ? "\t\t" : caller ? "\t" : "";
   for (const auto& [name, value] : request.target.query) asked += name + "\n" + value + "\n";
   return "b" + std::to_string(revision) + "-" + sha256(asked).hex().substr(0, 16);
 }
@@ -197,16 +197,18 @@ Answer make_board(const ApiSources& sources, const Request& request,
     if (end < rows.size()) json["next"] = cursors.make(list_name(query), place_of(shown.back()));
     return json;
   };
-  MUSTER_ANSWER(Json json, sources.board.with(make));
+  MUSTER_ANSWER(Json json, sources.boards.of(job_viewer(caller)).with(make));
   MUSTER_ANSWER_DONE(add_pinned(sources, request, asked.pin, json));
   return sources.kept.keep(name_of(json["revision"].get<uint64_t>(), request, caller),
                            json_reply(json));
 }
 
 Answer tell_board(const ApiSources& sources, const Request& request) {
-  // The board is public, so it does not depend on a valid token or on the database of accounts.
+  // Visitors have a board too, so it does not depend on a valid token or on the database of
+  // accounts.
   const std::optional<Caller> caller = sources.accounts.who(request).value_or(std::nullopt);
-  std::optional<Reply> kept = sources.kept.find(name_of(sources.board.revision(), request, caller));
+  std::optional<Reply> kept =
+      sources.kept.find(name_of(sources.boards.of(job_viewer(caller)).revision(), request, caller));
   if (!kept) {
     MUSTER_ANSWER(kept, make_board(sources, request, caller));
   }
@@ -234,7 +236,8 @@ tl::expected<Exported, Problem> find_exported(const ApiSources& sources, const R
     Json json = board_json(*board, query, rows, 0, matching);
     return Exported{std::move(board), std::move(query), std::move(rows), std::move(json)};
   };
-  MUSTER_ANSWER(Exported exported, sources.board.with_kept(make));
+  MUSTER_ANSWER(Exported exported,
+                sources.boards.of(viewer_or_visitor(sources, request)).with_kept(make));
   MUSTER_ANSWER_DONE(add_pinned(sources, request, asked.pin, exported.json));
   return exported;
 }

@@ -33,11 +33,21 @@ tl::expected<JobNow, Problem> find_run(const ApiSources& sources, const std::str
   }
   MUSTER_ANSWER(auto row, sources.archive.run(job, number, viewer));
   if (row) return as_now(sources, std::move(*row));
-  const std::string which = number ? "run " + std::to_string(*number) + " of job '" : "job '";
-  return problem(ProblemKind::kNotFound, "This pool has no " + which + job + "'.");
+  const std::string which =
+      (number ? "run " + std::to_string(*number) + " of job '" : "job '") + job + "'";
+  if (sources.accounts.policy().is_local())
+    return problem(ProblemKind::kNotFound,
+                   "No " + which + " is kept on this machine. It may have been removed.");
+  return problem(
+      ProblemKind::kNotFound,
+      "This pool has no " + which +
+          (viewer.is_visitor
+               ? " that visitors can see. Sign in, or open the link that 'muster run' printed."
+               : "."));
 }
 
-// The owners of the tokens that these keys of the run were made for, unless they are revoked.
+// The owners of the tokens that these keys of the run were made for, unless they are revoked or
+// suspended.
 Result<std::vector<wire::JobViewer>> researchers_of_links(const ApiSources& sources,
                                                           std::string_view keys,
                                                           const pb::PoolRow& pool,
@@ -46,9 +56,23 @@ Result<std::vector<wire::JobViewer>> researchers_of_links(const ApiSources& sour
   for (const std::string& id :
        wire::tokens_of_link_keys(keys, pool.link_secret(), run.job(), run.run())) {
     MUSTER_TRY(const auto token, sources.accounts.token_archive.find(id));
-    if (token && token->revoked_at_ms() == 0) researchers.push_back({.name = token->owner()});
+    if (token && token->revoked_at_ms() == 0 && !token->is_suspended())
+      researchers.push_back({.name = token->owner()});
   }
   return researchers;
+}
+
+// The texts that these keys open. A key that opens none is not the run's.
+Result<wire::TextAccess> access_by_link(const ApiSources& sources, std::string_view keys,
+                                        const pb::JobRow& run) {
+  if (keys.empty()) return wire::TextAccess::kNone;
+  MUSTER_TRY(const pb::PoolRow pool, sources.archive.pool());
+  if (wire::has_link_key(keys, pool.link_secret(), run.job())) return wire::owner_access(run);
+  MUSTER_TRY(const auto researchers, researchers_of_links(sources, keys, pool, run));
+  const auto owns = [&](const wire::JobViewer& viewer) { return wire::is_owner(viewer, run); };
+  // A link may be passed on, so it shows no gated data, even of the researcher's own upload.
+  return std::ranges::any_of(researchers, owns) ? wire::TextAccess::kUngated
+                                                : wire::TextAccess::kNone;
 }
 
 }  // namespace
@@ -100,17 +124,34 @@ std::optional<io::Archive::Place> read_run_name(const std::string& text) {
 }
 
 wire::JobViewer job_viewer(const std::optional<Caller>& caller) {
-  if (!caller) return {};
-  return {.sees_all = caller->person.role == io::PersonRole::kOperator,
-          .name = caller->person.name};
+  if (!caller) return wire::JobViewer::visitor();
+  const bool is_operator = caller->person.role == io::PersonRole::kOperator;
+  return {.sees_all = is_operator,
+          .name = caller->person.name,
+          .is_visitor = !is_operator && caller->person.name.empty()};
+}
+
+wire::JobViewer job_viewer(const ApiSources& sources, const std::optional<Caller>& caller,
+                           std::string_view link_keys) {
+  wire::JobViewer viewer = job_viewer(caller);
+  if (!viewer.is_visitor || link_keys.empty()) return viewer;
+  viewer.has_link = [&sources, keys = std::string(link_keys)](const pb::JobRow& run) {
+    return access_by_link(sources, keys, run).value_or(wire::TextAccess::kNone) !=
+           wire::TextAccess::kNone;
+  };
+  return viewer;
 }
 
 tl::expected<wire::JobViewer, Problem> job_viewer(const ApiSources& sources,
                                                   const Request& request) {
   auto caller = sources.accounts.who(request);
-  if (caller) return job_viewer(*caller);
-  if (caller.error().kind == ProblemKind::kSignIn) return wire::JobViewer();
-  return to_problem(std::move(caller).error());
+  if (!caller && caller.error().kind != ProblemKind::kSignIn)
+    return to_problem(std::move(caller).error());
+  return job_viewer(sources, caller.value_or(std::nullopt), request.field(kLinkKeysField));
+}
+
+wire::JobViewer viewer_or_visitor(const ApiSources& sources, const Request& request) {
+  return job_viewer(sources, request).value_or(wire::JobViewer::visitor());
 }
 
 tl::expected<JobNow, Problem> find_run(const ApiSources& sources, const Captured& captured,
@@ -152,16 +193,11 @@ std::optional<Caller> with_link_keys(std::optional<Caller> caller, std::string_v
 Result<wire::TextAccess> text_access_of(const ApiSources& sources,
                                         const std::optional<Caller>& caller,
                                         const pb::JobRow& run) {
-  if (!caller) return wire::text_access({}, run, {});
+  if (!caller) return wire::text_access(wire::JobViewer::visitor(), run, {});
   MUSTER_TRY(const pb::PoolRow pool, sources.archive.pool());
   const wire::TextAccess access = wire::text_access(job_viewer(caller), run, pool);
   if (access != wire::TextAccess::kNone) return access;
-  if (wire::has_link_key(caller->link_keys, pool.link_secret(), run.job()))
-    return wire::owner_access(run);
-  MUSTER_TRY(const auto researchers, researchers_of_links(sources, caller->link_keys, pool, run));
-  const auto owns = [&](const wire::JobViewer& viewer) { return wire::is_owner(viewer, run); };
-  // A link may be passed on, so it shows no gated data, even of the researcher's own upload.
-  return std::ranges::any_of(researchers, owns) ? wire::TextAccess::kUngated : access;
+  return access_by_link(sources, caller->link_keys, run);
 }
 
 Result<bool> is_link_of_first_submitter(const ApiSources& sources, std::string_view keys,

@@ -21,11 +21,17 @@ Status add_reported_metrics(io::Archive& archive, Json& jobs);
 // "JOB.RUN", as a parameter has it: the job's 16 digits and a number. None: it is none.
 std::optional<io::Archive::Place> read_run_name(const std::string& text);
 
-// Which private jobs the caller may see.
+// Which runs the caller may see.
 wire::JobViewer job_viewer(const std::optional<Caller>& caller);
-// The same for the sender of a request. A request with an invalid token sees only public jobs.
+// The same, and a visitor also sees the runs whose keys are among `link_keys`. `sources` must
+// outlive the result.
+wire::JobViewer job_viewer(const ApiSources& sources, const std::optional<Caller>& caller,
+                           std::string_view link_keys);
+// The same for the sender of a request. One with an invalid token is a visitor.
 tl::expected<wire::JobViewer, Problem> job_viewer(const ApiSources& sources,
                                                   const Request& request);
+// For replies that do not need the database: while it is unavailable, everyone is a visitor.
+wire::JobViewer viewer_or_visitor(const ApiSources& sources, const Request& request);
 
 // The run that an address names by {job} and {run}; without the latter the latest. A run that the
 // viewer may not see is not found, here and below.
@@ -42,7 +48,7 @@ tl::expected<JobNow, Problem> find_run(const ApiSources& sources, const std::str
 // where that was not kept.
 tl::expected<results::RunItems, Problem> find_run_items(const ApiSources& sources,
                                                         const std::string& text,
-                                                        const wire::JobViewer& viewer = {});
+                                                        const wire::JobViewer& viewer);
 
 // A task of it, with what became of its items. Of a run that was done before these were kept:
 // kGone.

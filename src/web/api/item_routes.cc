@@ -10,11 +10,13 @@
 #include "eval/values/tool_calls.h"
 #include "results/results_file.h"
 #include "web/accounts/accounts.h"
+#include "web/accounts/request_keys.h"
 #include "web/api/api.h"
 #include "web/api/find_run.h"
 #include "web/api/sample_text.h"
 #include "web/http/json_reply.h"
 #include "web/http/turn.h"
+#include "web/items/group_filter.h"
 #include "web/items/item_search.h"
 #include "web/items/stored_parts.h"
 #include "web/items/stored_task.h"
@@ -107,9 +109,11 @@ struct ItemQuery {
   size_t size = 0;
   std::set<pb::Miss> misses;         // The causes that `only` names.
   std::optional<int64_t> cell{};     // Of the confusion matrix.
-  std::vector<size_t> cell_items{};  // Sorted. find_cell() sets them.
+  std::vector<size_t> cell_items{};  // Sorted. find_selection() sets them and `group_scores`.
+  std::optional<GroupFilter> group{};
+  GroupScores group_scores{};
 
-  [[nodiscard]] bool is_filtered() const { return !only.empty() || !text.empty() || cell; }
+  [[nodiscard]] bool is_filtered() const { return !only.empty() || !text.empty() || cell || group; }
 };
 
 bool is_filter(const std::string& word) {
@@ -132,12 +136,14 @@ ItemQuery read_item_query(Parameters& parameters) {
   }
   query.text = lower(parameters.text("q", kMostText).value_or(""));
   query.cell = parameters.number("cell", 0, kMostItems);
+  query.group = read_group_filter(parameters);
   query.cursor = parameters.text("cursor", kMostCursor);
   query.from = from.value_or(0);
   query.size =
       static_cast<size_t>(parameters.number("limit", 1, kMostOfAPage).value_or(kItemsOfAPage));
   if (from && (query.is_filtered() || query.cursor)) {
-    parameters.refuse("from", "This parameter cannot be combined with only, q, cell or cursor.");
+    parameters.refuse("from",
+                      "This parameter cannot be combined with only, q, cell, group or cursor.");
   }
   return query;
 }
@@ -159,6 +165,12 @@ bool is_among(const std::string& only, char its_mark) {
 // Without the task's causes, every item is a candidate for a cause.
 bool takes(const ItemQuery& query, const JudgedTask& task, size_t number) {
   if (query.cell && !std::ranges::binary_search(query.cell_items, number)) return false;
+  if (query.group) {
+    const auto score = query.group_scores.of(number / static_cast<size_t>(task.outline.samples));
+    if (!score) return false;
+    if (query.group_scores.are_own && query.only == "right") return *score == 1;
+    if (query.group_scores.are_own && query.only == "wrong") return *score < 1;
+  }
   if (!query.misses.empty())
     return !task.causes || query.misses.contains(static_cast<pb::Miss>(task.causes->at(number)));
   if (query.only == "not_graded") return task.is_not_graded(number);
@@ -191,7 +203,7 @@ int64_t count_misses(const ItemQuery& query, const RunTask& task) {
 
 Json matching(const ItemQuery& query, const JudgedTask& task) {
   if (!query.text.empty()) return nullptr;
-  if (!query.misses.empty() && !query.cell) return count_misses(query, task);
+  if (!query.misses.empty() && !query.cell && !query.group) return count_misses(query, task);
   int64_t count = 0;
   for (size_t number = 0; number < task.marks.size(); ++number)
     count += takes(query, task, number) ? 1 : 0;
@@ -234,8 +246,19 @@ Result<PickedItems> pick_listed(const ItemSources& sources, const Request& reque
 tl::unexpected<Problem> text_is_private() {
   return problem(ProblemKind::kForbidden,
                  "The text of an uploaded job, or of one with its own chat template, is available "
-                 "only to the job's submitter and to "
-                 "operators. For that of a gated data set, ask an operator.");
+                 "only to the job's submitter and to operators. That of a checkpoint needs a "
+                 "sign-in. For that of a gated data set, ask an operator.");
+}
+
+tl::expected<void, Problem> check_text(const RunTask& task) {
+  const TextStatus status = task.text.status();
+  if (status == TextStatus::kShown) return {};
+  if (status == TextStatus::kPrivate) return text_is_private();
+  return problem(ProblemKind::kGone,
+                 status == TextStatus::kDropped
+                     ? "The text of these items is no longer stored."
+                     : "The text of these items is not available, because another release of "
+                       "muster built them.");
 }
 
 // With its texts, if the caller may read them.
@@ -252,7 +275,7 @@ tl::expected<results::TaskColumns, Problem> readable_parts(const ApiSources& sou
                                                            const JudgedTask& task) {
   if (task.text.status() == TextStatus::kPrivate) return text_is_private();
   if (task.text.status() != TextStatus::kShown) return results::TaskColumns();
-  auto parts = read_stored_parts(sources.archive, run, task.name(), task.verdict.lead);
+  auto parts = read_stored_parts(sources.archive, {run, {}}, task.name(), task.verdict.lead);
   if (!parts && parts.error().code == Code::kUnsupported)
     return problem(ProblemKind::kConflict,
                    "The scores cannot be grouped: " + parts.error().message + ".");
@@ -260,8 +283,13 @@ tl::expected<results::TaskColumns, Problem> readable_parts(const ApiSources& sou
   return columns;
 }
 
-tl::expected<void, Problem> find_cell(const ApiSources& sources, const pb::JobRow& run,
-                                      const JudgedTask& task, ItemQuery& query) {
+tl::expected<void, Problem> find_selection(const ApiSources& sources, const pb::JobRow& run,
+                                           const JudgedTask& task, ItemQuery& query) {
+  if (query.group) {
+    MUSTER_ANSWER_DONE(check_text(task));
+    MUSTER_ANSWER(query.group_scores, read_group_scores(sources.archive, {run, {}}, task.name(),
+                                                        task.verdict.lead, *query.group));
+  }
   if (!query.cell) return {};
   MUSTER_ANSWER(const results::TaskColumns parts, readable_parts(sources, run, task));
   const results::TaskColumn* labels =
@@ -296,19 +324,21 @@ tl::expected<Json, Problem> item_rows_json(const ApiSources& sources, const pb::
 }
 
 Answer list_items(const ItemSources& sources, const Request& request, const Captured& captured) {
-  Parameters parameters(request, {"from", "only", "q", "cell", "limit", "cursor", "verdict"});
+  Parameters parameters(request, {"from", "only", "q", "cell", "part", "group_by", "group", "limit",
+                                  "cursor", "verdict"});
   ItemQuery query = read_item_query(parameters);
   const VerdictChoice verdict = read_verdict(parameters);
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(JobNow job, find_run(sources, captured, request));
   MUSTER_ANSWER(JudgedTask task, task_for(sources, request, verdict, job.row, captured.at("task")));
   if (!query.text.empty() && task.text.status() == TextStatus::kPrivate) return text_is_private();
-  MUSTER_ANSWER_DONE(find_cell(sources, job.row, task, query));
+  MUSTER_ANSWER_DONE(find_selection(sources, job.row, task, query));
   MUSTER_ANSWER(const auto pool, sources.archive.pool());
   const Cursors cursors(pool.pool());
-  const std::string list =
-      "items " + job.row.job() + "." + std::to_string(job.row.run()) + " " + task.name() + " " +
-      query.only + (query.cell ? " " + std::to_string(*query.cell) : "") + "\n" + query.text;
+  const std::string list = "items " + job.row.job() + "." + std::to_string(job.row.run()) + " " +
+                           task.name() + " " + query.only +
+                           (query.cell ? " " + std::to_string(*query.cell) : "") + "\n" +
+                           query.text + (query.group ? "\n" + query.group->text() : "");
   if (query.cursor) {
     MUSTER_ANSWER(const Json place, cursors.read(list, *query.cursor, 0));
     query.from = place.get<int64_t>();
@@ -389,7 +419,8 @@ Result<Json> neighbours_json(const ItemSources& sources, const Request& request,
 }
 
 Answer tell_item(const ItemSources& sources, const Request& request, const Captured& captured) {
-  Parameters parameters(request, {"whole", "verdict", "only", "q", "cell"});
+  Parameters parameters(request,
+                        {"whole", "verdict", "only", "q", "cell", "part", "group_by", "group"});
   const bool whole = parameters.flag("whole");
   ItemQuery query = read_item_query(parameters);
   const VerdictChoice verdict = read_verdict(parameters);
@@ -397,7 +428,7 @@ Answer tell_item(const ItemSources& sources, const Request& request, const Captu
   MUSTER_ANSWER(JobNow job, find_run(sources, captured, request));
   MUSTER_ANSWER(JudgedTask task, task_for(sources, request, verdict, job.row, captured.at("task")));
   if (!query.text.empty() && task.text.status() == TextStatus::kPrivate) return text_is_private();
-  MUSTER_ANSWER_DONE(find_cell(sources, job.row, task, query));
+  MUSTER_ANSWER_DONE(find_selection(sources, job.row, task, query));
   MUSTER_ANSWER(const int64_t number, item_number(task, captured.at("number")));
   MUSTER_ANSWER(const auto results, results_of(sources.archive, job.row, task.name(), {number}));
   MUSTER_ANSWER(const ItemView item, view_of(job.row, task, results, number));
@@ -464,8 +495,10 @@ Answer tell_results(const ApiSources& sources, const Request& request, const Cap
   MUSTER_ANSWER(const auto caller, sources.accounts.who(request));
   MUSTER_ANSWER(JobNow job, find_with_files(sources, captured, request));
   hide_path(caller, job.row);
-  wire::hide_private_options(job_viewer(caller), job.row);
-  MUSTER_ANSWER(const wire::TextAccess access, text_access_of(sources, caller, job.row));
+  wire::hide_private_options(job_viewer(sources, caller, request.field(kLinkKeysField)), job.row);
+  MUSTER_ANSWER(
+      const wire::TextAccess access,
+      text_access_of(sources, with_link_keys(caller, request.field(kLinkKeysField)), job.row));
   MUSTER_ANSWER(const Json configs, task_configs(sources, job.row, access));
   const std::string text =
       results::results_json(job.row, results::typed_names(job.row), configs).dump(2) + "\n";
@@ -485,17 +518,6 @@ std::string file_name_part(std::string name) {
   };
   std::replace_if(name.begin(), name.end(), is_unsafe, '_');
   return name;
-}
-
-tl::expected<void, Problem> check_text(const RunTask& task) {
-  const TextStatus status = task.text.status();
-  if (status == TextStatus::kShown) return {};
-  if (status == TextStatus::kPrivate) return text_is_private();
-  return problem(ProblemKind::kGone,
-                 status == TextStatus::kDropped
-                     ? "The text of these items is no longer stored."
-                     : "The text of these items is not available, because another release of "
-                       "muster built them.");
 }
 
 // lm-eval's samples of a task.
@@ -532,8 +554,10 @@ tl::expected<Json, Problem> column_scores_json(io::Archive& archive, const pb::J
       values.scores[i / samples] = std::numeric_limits<double>::quiet_NaN();
   }
   Json items = Json::array();
-  for (const results::ValueScore& score : results::scores_by_value(values.cells, values.scores))
+  for (const results::ValueScore& score : results::scores_by_value(values.cells, values.scores)) {
     items.push_back(results::value_score_json(score));
+    items.back()["key"] = results::group_key(score.value);
+  }
   const wire::MetricName name = wire::split_metric_name(metric->name());
   return Json{{"column", values.cells.name},
               {"metric", name.metric},

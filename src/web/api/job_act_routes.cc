@@ -323,11 +323,49 @@ bool shows_speed_of(const pb::JobRequest& request, const pb::JobRow& run) {
   return true;
 }
 
+// The workers that a new job could get.
+struct Capacity {
+  int64_t machines = 0, idle = 0;
+  int64_t paused = 0, absent = 0;  // The second counts the other workers that the pool has known.
+  bool fits = false;               // One of `machines` can run the model.
+  bool has_paused_coordinator = false;  // And no other.
+};
+
+Capacity capacity_of(const PoolNow& now, const pb::ModelPin* model) {
+  Capacity capacity;
+  bool has_coordinator = false;
+  for (const auto& [id, machine] : now.machines) {
+    if (machine.state == MachineState::kCoordinating)
+      (machine.machine.paused() ? capacity.has_paused_coordinator : has_coordinator) = true;
+    const pb::RoleFlag role = machine.machine.role_flag();
+    if (role != pb::ROLE_FLAG_AUTO && role != pb::ROLE_FLAG_COMPUTE) continue;
+    const bool is_idle =
+        machine.state == MachineState::kIdle || machine.state == MachineState::kStoring;
+    if (machine.machine.leaving() || (!is_idle && machine.state != MachineState::kComputing)) {
+      ++(machine.state == MachineState::kPaused ? capacity.paused : capacity.absent);
+      continue;
+    }
+    ++capacity.machines;
+    capacity.idle += is_idle ? 1 : 0;
+    capacity.fits |= model != nullptr && wire::can_run(machine.machine.abilities(), *model);
+  }
+  capacity.has_paused_coordinator &= !has_coordinator;
+  return capacity;
+}
+
+// With fewer machines than votes, a job first waits for another, unless the pool never had one.
+double quorum_wait_s(const pb::JobRequest& request, const Capacity& capacity) {
+  const bool lacks_voters =
+      capacity.machines > 0 && votes_for(1, request) > static_cast<double>(capacity.machines);
+  return lacks_voters && capacity.paused + capacity.absent > 0 ? wire::kDefaultQuorumWaitMs / 1000.0
+                                                               : 0;
+}
+
 // As fast as the fastest of the model's runs here: others waited, or were over before every machine
 // had begun. At best it has the machines for itself, at worst it shares them with all jobs that go
 // on now. Null: the model has had no run here that was done, or nobody could compute it.
 Json seconds_of(const PoolNow& now, const Work& work, const pb::JobRequest& request,
-                int64_t machines, const std::vector<pb::JobRow>& runs) {
+                const Capacity& capacity, const std::vector<pb::JobRow>& runs) {
   double fastest = 0;  // Votes a second.
   for (const pb::JobRow& run : runs) {
     const double seconds = run.result().seconds();
@@ -335,9 +373,11 @@ Json seconds_of(const PoolNow& now, const Work& work, const pb::JobRequest& requ
     if (seconds <= 0 || was_taken_over || !shows_speed_of(request, run)) continue;
     fastest = std::max(fastest, votes_for(run.settled_items(), run.request()) / seconds);
   }
-  if (!work.is_known || machines == 0 || fastest <= 0) return nullptr;
-  const double alone = votes_for(work.items, request) / fastest;
-  return {{"low", alone}, {"high", alone * static_cast<double>(1 + now.jobs.size())}};
+  if (!work.is_known || capacity.machines == 0 || capacity.has_paused_coordinator || fastest <= 0)
+    return nullptr;
+  const double alone = votes_for(work.items, request) / fastest,
+               wait = quorum_wait_s(request, capacity);
+  return {{"low", wait + alone}, {"high", wait + alone * static_cast<double>(1 + now.jobs.size())}};
 }
 
 // The same on a command line, with words in the place of what is not said yet.
@@ -369,19 +409,7 @@ Answer estimate(const ApiSources& sources, const Request& request, const Caller&
   const auto same = std::find_if(runs.begin(), runs.end(), [&](const pb::JobRow& row) {
     return asks_the_same(asked, row.request());
   });
-  int64_t machines = 0, idle = 0;
-  bool fits = false;
-  for (const auto& [id, machine] : now->machines) {
-    const bool computes = machine.machine.role_flag() == pb::ROLE_FLAG_AUTO ||
-                          machine.machine.role_flag() == pb::ROLE_FLAG_COMPUTE;
-    const bool is_here = machine.state == MachineState::kComputing ||
-                         machine.state == MachineState::kIdle ||
-                         machine.state == MachineState::kStoring;
-    if (!computes || !is_here) continue;
-    ++machines;
-    if (machine.state == MachineState::kIdle) ++idle;
-    fits = fits || (model != nullptr && wire::can_run(machine.machine.abilities(), *model));
-  }
+  const Capacity capacity = capacity_of(*now, model);
   Json problems = Json::array();
   for (const FieldError& error : body.errors()) {
     problems.push_back({{"pointer", error.pointer}, {"detail", error.detail}});
@@ -389,14 +417,17 @@ Answer estimate(const ApiSources& sources, const Request& request, const Caller&
   const bool is_known = model != nullptr;
   return json_reply({{"model", is_known ? model_json(*model) : Json()},
                      {"bytes", is_known ? Json(model->bytes()) : Json()},
-                     {"fits", is_known && machines > 0 ? Json(fits) : Json()},
+                     {"fits", is_known && capacity.machines > 0 ? Json(capacity.fits) : Json()},
                      {"problems", std::move(problems)},
                      {"template_warning", template_warning(asked, model)},
                      {"items", work.is_known ? Json(work.items) : Json()},
                      {"requests", work.requests ? Json(*work.requests) : Json()},
-                     {"machines", machines},
-                     {"idle", idle},
-                     {"seconds", seconds_of(*now, work, asked, machines, runs)},
+                     {"machines", capacity.machines},
+                     {"idle", capacity.idle},
+                     {"paused", capacity.paused},
+                     {"has_paused_coordinator", capacity.has_paused_coordinator},
+                     {"quorum_wait_s", quorum_wait_s(asked, capacity)},
+                     {"seconds", seconds_of(*now, work, asked, capacity, runs)},
                      {"command", command_for(asked)},
                      {"same", same != runs.end() ? Json{{"job", same->job()},
                                                         {"run", same->run()},

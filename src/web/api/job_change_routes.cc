@@ -6,6 +6,7 @@
 #include "web/api/submitted_settings.h"
 #include "web/http/json_reply.h"
 #include "web/request/body.h"
+#include "wire/runs/audience.h"
 #include "wire/runs/submitters.h"
 
 namespace muster::web {
@@ -35,7 +36,7 @@ tl::expected<pb::ChangeJobReply, Problem> send_change(const ApiSources& sources,
                                                       const Caller& caller, const pb::JobRow& run,
                                                       pb::ChangeJob change, const char* action) {
   change.set_job(run.job());
-  const bool acts_as_operator = change.has_publish() && job_viewer(caller).sees_all;
+  const bool acts_as_operator = wire::changes_publication(change) && job_viewer(caller).sees_all;
   if (!acts_as_operator && wire::is_submitter(caller.person.name, run))
     change.set_acting_for(caller.person.name);
   auto done = sources.accounts.acts().change_job(change);
@@ -46,13 +47,15 @@ tl::expected<pb::ChangeJobReply, Problem> send_change(const ApiSources& sources,
 
 Answer patch_run(const ApiSources& sources, const Request& request, const Captured& captured,
                  const Caller& caller) {
-  MUSTER_ANSWER(Body body, Body::read(request, {"name", "private", "published"}));
+  MUSTER_ANSWER(Body body,
+                Body::read(request, {"name", "private", "published", "scores_published"}));
   const std::string name = read_own_run_name(body);
   if (body.has("private") && !body.flag("private")) {
     body.refuse("private", "A private run cannot be made public.");
   }
   const bool publishes = body.has("published") && body.flag("published");
-  if (publishes && body.has("private"))
+  const bool publishes_scores = body.has("scores_published") && body.flag("scores_published");
+  if ((publishes || publishes_scores) && body.has("private"))
     body.refuse("published", "A private run cannot be published.");
   MUSTER_ANSWER_CHECK(body);
   MUSTER_ANSWER(const pb::JobRow run, find_changeable_run(sources, captured, caller));
@@ -61,11 +64,13 @@ Answer patch_run(const ApiSources& sources, const Request& request, const Captur
     change.set_make_private(true);
     MUSTER_ANSWER_DONE(send_change(sources, caller, run, change, "job.private"));
   }
-  if (body.has("published")) {
+  if (body.has("published") || body.has("scores_published")) {
     change.set_run(run.run());
     change.set_publish(publishes);
+    if (publishes_scores && !publishes) change.set_publish_scores(true);
     MUSTER_ANSWER_DONE(
-        send_change(sources, caller, run, change, publishes ? "job.publish" : "job.unpublish"));
+        send_change(sources, caller, run, change,
+                    publishes || publishes_scores ? "job.publish" : "job.unpublish"));
   }
   if (body.has("name")) {
     change.set_run(run.run());

@@ -8,6 +8,7 @@
 #include "web/api/api.h"
 #include "web/api/find_run.h"
 #include "web/http/json_reply.h"
+#include "web/items/shared_questions.h"
 #include "web/json/job_json.h"
 #include "web/json/reason_json.h"
 #include "web/json/score_json.h"
@@ -75,6 +76,11 @@ tl::expected<void, Problem> add_jobs_ahead(const ApiSources& sources,
   wire::hide_jobs_ahead(job_viewer(caller), row);
   Json ahead = Json::array();
   for (const pb::JobAhead& other : row.queue().ahead()) {
+    if (!caller) {
+      MUSTER_ANSWER(const auto seen,
+                    sources.archive.run(other.job(), std::nullopt, job_viewer(caller)));
+      if (!seen) continue;
+    }
     const bool names_owner = caller && !other.researcher().empty();
     ahead.push_back({{"job", other.job()},
                      {"model", other.model()},
@@ -96,6 +102,8 @@ struct JobQuery {
   std::string list;              // Which one it is, for its cursors.
   std::optional<Caller> caller;  // Who asks.
   VerdictChoice verdict;
+  std::optional<SharedQuestions> shared;  // With the run in `filter.shares`.
+  bool may_read_shared = false;
 
   [[nodiscard]] bool takes(const JobNow& job) const {
     return states.empty() ||
@@ -159,16 +167,34 @@ tl::expected<std::optional<io::Archive::Place>, Problem> read_place(
                             place.at(2).get<uint64_t>()};
 }
 
+// `task` then selects among the tasks of that run, whose names may differ from the other runs'.
+tl::expected<void, Problem> find_shared_run(const ApiSources& sources, JobQuery& query) {
+  io::Archive::Filter& filter = query.filter;
+  if (!filter.shares) return {};
+  MUSTER_ANSWER(auto run,
+                sources.archive.run(filter.shares->job,
+                                    static_cast<uint32_t>(filter.shares->number), filter.viewer));
+  if (!run) return {};
+  MUSTER_ANSWER(const wire::TextAccess access, text_access_of(sources, query.caller, *run));
+  query.may_read_shared = access == wire::TextAccess::kAll;
+  filter.or_uploads = wire::route_of(*run).is_upload();
+  query.shared.emplace(sources.archive, *std::move(run), std::exchange(filter.task, ""));
+  return {};
+}
+
 // Rows until the page is full: what waits and what runs are one state to the database.
-tl::expected<Json, Problem> page_of(const ApiSources& sources, const JobQuery& query,
+tl::expected<Json, Problem> page_of(const ApiSources& sources, JobQuery& query,
                                     std::optional<io::Archive::Place> place,
                                     const Cursors& cursors) {
+  constexpr size_t kMaxPairedTasks = 100;  // Each takes a few milliseconds.
   Json page{{"items", Json::array()}, {"next", nullptr}};
+  if (query.filter.shares && !query.shared) return page;
   while (true) {
     MUSTER_ANSWER(auto rows, sources.archive.runs(query.filter, place, query.size + 1));
     const bool is_last = rows.size() <= query.size;
     for (pb::JobRow& row : rows) {
-      if (page["items"].size() == query.size) {
+      if (page["items"].size() == query.size ||
+          (query.shared && query.shared->reads() >= kMaxPairedTasks)) {
         page["next"] =
             cursors.make(query.list, Json::array({place->ms, place->job, place->number}));
         return page;
@@ -176,6 +202,8 @@ tl::expected<Json, Problem> page_of(const ApiSources& sources, const JobQuery& q
       place = io::Archive::Place{row.accepted_at_ms(), row.job(), row.run()};
       JobNow job = as_now(sources, std::move(row));
       if (!query.takes(job)) continue;
+      const bool may_read = query.may_read_shared && wire::is_owner(query.filter.viewer, job.row);
+      if (query.shared && !query.shared->are_in(job.row, may_read)) continue;
       MUSTER_ANSWER_DONE(
           apply_verdict(sources.archive, query.verdict, query.filter.viewer, job.row));
       wire::mark_readable_options(query.filter.viewer, job.row);
@@ -195,7 +223,7 @@ Answer list_jobs(const ApiSources& sources, const Request& request) {
   const auto owner = parameters.text("owner", kMostText);
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(query.caller, sources.accounts.who(request));
-  query.filter.viewer = job_viewer(query.caller);
+  query.filter.viewer = job_viewer(sources, query.caller, request.field(kLinkKeysField));
   if (mine || owner) {
     MUSTER_ANSWER(query.filter.researcher, owner_asked_for(query.caller, owner));
     query.filter.or_operators = !owner && query.filter.viewer.sees_all;
@@ -204,6 +232,7 @@ Answer list_jobs(const ApiSources& sources, const Request& request) {
   MUSTER_ANSWER(const auto pool, sources.archive.pool());
   const Cursors cursors(pool.pool());
   MUSTER_ANSWER(const auto place, read_place(cursors, query, cursor));
+  MUSTER_ANSWER_DONE(find_shared_run(sources, query));
   MUSTER_ANSWER(Json page, page_of(sources, query, place, cursors));
   MUSTER_ANSWER_DONE(add_reported_metrics(sources.archive, page["items"]));
   std::vector<Json*> jobs;
@@ -231,6 +260,17 @@ void add_ranks(Board& board, const pb::JobRow& row, Json& job) {
       }
     }
   }
+}
+
+// What the owner can publish of the run, if that would show anyone more.
+void add_publishable(const pb::JobRow& run, Json& job) {
+  if (!wire::is_lab_run(run) && !wire::has_owner_texts(run) && !run.is_published()) return;
+  pb::ChangeJob change;
+  change.set_publish(true);
+  if (wire::check_publishable(run, change)) job["can_publish"] = true;
+  change.set_publish_scores(true);
+  if (wire::is_lab_run(run) && wire::check_publishable(run, change))
+    job["can_publish_scores"] = true;
 }
 
 Answer tell_run(const ApiSources& sources, const Request& request, const Captured& captured) {
@@ -284,26 +324,28 @@ tl::expected<Json, Problem> run_detail(const ApiSources& sources, const Captured
                                        const std::optional<Caller>& caller,
                                        std::string_view link_keys, const VerdictChoice& verdict) {
   const std::string event = sources.events.last();
-  MUSTER_ANSWER(JobNow job, find_run(sources, captured, job_viewer(caller)));
+  const wire::JobViewer viewer = job_viewer(sources, caller, link_keys);
+  MUSTER_ANSWER(JobNow job, find_run(sources, captured, viewer));
   MUSTER_ANSWER(const RunGradings gradings,
-                apply_verdict(sources.archive, verdict, job_viewer(caller), job.row));
+                apply_verdict(sources.archive, verdict, viewer, job.row));
   const std::string whole_command = command_of(job.row);
   const std::string hub_name = wire::shared_hub_name(job.row.model(), job.row.model().path());
   hide_path(caller, job.row);
-  MUSTER_ANSWER(const auto runs, sources.archive.runs_of(job.row.job()));
+  MUSTER_ANSWER(const auto runs, sources.archive.runs_of(job.row.job(), viewer));
   MUSTER_ANSWER(const auto reasons,
                 sources.archive.reasons(job.row.job(), job.row.run(), INT64_MAX, kMostReasons));
   MUSTER_ANSWER(const auto items, task_items(sources.archive, job.row));
-  Json json = job_detail_json(job, items, runs, static_cast<int64_t>(reasons.size()), event,
-                              job_viewer(caller));
+  Json json =
+      job_detail_json(job, items, runs, static_cast<int64_t>(reasons.size()), event, viewer);
   if (json["command"] != whole_command) json["command_is_redacted"] = true;
-  sources.board.with([&](Board& board) { add_ranks(board, job.row, json); });
+  sources.boards.of(viewer).with([&](Board& board) { add_ranks(board, job.row, json); });
   MUSTER_ANSWER(const wire::TextAccess access,
                 text_access_of(sources, with_link_keys(caller, link_keys), job.row));
   json["is_readable"] = std::ranges::all_of(
       items, [&](const TaskItems& task) { return wire::may_read(access, task.outline.is_gated); });
   for (size_t i = 0; json["is_readable"] == false && i < items.size(); ++i) {
-    if (wire::has_owner_texts(job.row) && wire::may_read(access, items[i].outline.is_gated))
+    if ((wire::has_owner_texts(job.row) || wire::is_lab_run(job.row)) &&
+        wire::may_read(access, items[i].outline.is_gated))
       json["task_details"][i]["is_readable"] = true;
   }
   if (wire::route_of(job.row).is_upload()) {
@@ -324,10 +366,7 @@ tl::expected<Json, Problem> run_detail(const ApiSources& sources, const Captured
   json["can_cancel"] = (is_operator || has_begun_it) && !wire::is_over(job.row.state());
   if (sources.accounts.acts().change_job && wire::may_change(job_viewer(caller), job.row))
     json["can_change"] = true;
-  if (json.contains("can_change") && (is_operator || has_begun_it) &&
-      (job.row.is_published() ||
-       (wire::has_owner_texts(job.row) && wire::check_publishable(job.row))))
-    json["can_publish"] = true;
+  if (json.contains("can_change") && (is_operator || has_begun_it)) add_publishable(job.row, json);
   return json;
 }
 

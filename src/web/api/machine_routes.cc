@@ -151,7 +151,7 @@ Json machine_usage_json(const pb::MachineUsage& usage) {
 tl::expected<Json, Problem> json_for(const ApiSources& sources, const PoolNow& now,
                                      const MachineNow& machine,
                                      const std::optional<Caller>& caller) {
-  Json json = machine_json(now, machine);
+  Json json = machine_json(now, machine, job_viewer(caller));
   if (!caller || (!is_his(machine, *caller) && !is_operator(*caller))) return json;
   const auto label = sources.accounts.machines.label(machine.machine.machine());
   if (!label) return problem(label.error());
@@ -185,10 +185,11 @@ tl::expected<Json, Problem> helped_with(const ApiSources& sources, const PoolNow
 }
 
 // The latest first.
-tl::expected<Json, Problem> charges_against(const ApiSources& sources, const pb::Machine& machine) {
+tl::expected<Json, Problem> charges_against(const ApiSources& sources, const pb::Machine& machine,
+                                            const wire::JobViewer& viewer) {
   Json charges = Json::array();
   for (int i = machine.charges_size(); i-- > 0;) {
-    MUSTER_ANSWER(Json charge, charge_json(sources.archive, machine.charges(i)));
+    MUSTER_ANSWER(Json charge, charge_json(sources.archive, machine.charges(i), viewer));
     if (!charge.is_null()) charges.push_back(std::move(charge));
   }
   return charges;
@@ -218,8 +219,7 @@ tl::expected<MachineNow, Problem> find_machine(const ApiSources& sources, const 
   return problem(ProblemKind::kNotFound, "This pool has no machine '" + id + "'.");
 }
 
-// A user's machines: the ids of those that are not removed or can be added again, and a database
-// filter for all of them.
+// A user's machines, including removed ones, and a database filter for them.
 struct OwnMachines {
   std::map<std::string, MachineNow> by_id;
   io::MachineArchive::Machines names;
@@ -230,18 +230,14 @@ tl::expected<OwnMachines, Problem> machines_of(const ApiSources& sources, const 
   const auto owned = sources.accounts.machines.owned_by(caller.person.name);
   if (!owned) return problem(owned.error());
   OwnMachines machines{.names = {.owner = caller.person.name}};
-  std::set<std::string> known_as_his, may_return;
+  std::set<std::string> known_as_his;
   for (const io::MachineArchive::Known& known : *owned) {
     known_as_his.insert(known.machine);
-    if (known.removed_by_owner) may_return.insert(known.machine);
-    if ((known.is_removed && !known.removed_by_owner) || now.machines.contains(known.machine))
-      continue;
-    machines.by_id[known.machine] = absent(known);
+    if (!now.machines.contains(known.machine)) machines.by_id[known.machine] = absent(known);
   }
   for (const auto& [id, machine] : now.machines) {
     if (!is_his(machine, caller)) continue;
-    if (machine.state != MachineState::kRemoved || may_return.contains(id))
-      machines.by_id[id] = machine;
+    machines.by_id[id] = machine;
     if (!known_as_his.contains(id)) machines.names.others.push_back(id);
   }
   return machines;
@@ -258,7 +254,7 @@ tl::expected<Json, Problem> detail_of(const ApiSources& sources, const PoolNow& 
   auto helped = helped_with(sources, now, sources.accounts.machines.of_machine(id, kMostHelped),
                             job_viewer(caller));
   if (!helped) return helped;
-  auto charges = charges_against(sources, machine.machine);
+  auto charges = charges_against(sources, machine.machine, job_viewer(caller));
   if (!charges) return charges;
   Json machines = Json::array({std::move(*json)});
   add_given_lately(sources.accounts, machines);
@@ -355,6 +351,8 @@ void note_resumed(Json& machine) {
   machine["paused"] = machine["leaving"] = machine["removed_by_owner"] = false;
   machine.erase("paused_until_ms");
   if (machine["state"] == "removed") machine["state"] = "away";
+  if (machine["state"] == "paused")
+    machine["state"] = machine["stores"] == "yes" ? "storing" : "idle";
 }
 
 const Act kActs[] = {
@@ -412,6 +410,9 @@ Answer pause_machine(const ApiSources& sources, const Request& request, const st
   };
   const auto note = [&](Json& machine) {
     machine["paused"] = true;
+    if (machine["state"] == "idle" || machine["state"] == "storing" ||
+        machine["state"] == "computing")
+      machine["state"] = "paused";
     machine.erase("paused_until_ms");
     if (length_s > 0) machine["paused_until_ms"] = sources.accounts.now_ms() + length_s * 1000;
   };

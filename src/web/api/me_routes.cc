@@ -101,6 +101,7 @@ Answer delete_me(Accounts& accounts, const Request& request, const Caller& calle
   if (gone == io::People::Gone::kOnlyOperator) return only();
   if (gone == io::People::Gone::kOtherPassword) return wrong_password("password");
   MUSTER_ANSWER_DONE(revoke_all(accounts, caller.person.name));  // Of what was made meanwhile.
+  MUSTER_ANSWER_DONE(report_account(accounts, caller.person.name, pb::SetAccount::STATE_DELETED));
   Reply reply = empty_reply(202);
   const bool is_secure = accounts.client(request).is_secure;
   reply.fields.emplace_back("Set-Cookie", session_cookie("", is_secure));

@@ -217,10 +217,13 @@ tl::expected<std::vector<pb::JobRow>, Problem> find_model_runs(const ApiSources&
   }
   const std::string asked = "'" + filter.model + filter.commit + "'";
   if (rows.empty()) {
-    Problem unknown{.kind = ProblemKind::kNotFound,
-                    .detail = asked + " has never been evaluated in this pool."};
-    unknown.near =
-        sources.board.with([&](Board& board) { return near(board, filter.model + filter.commit); });
+    Problem unknown{
+        .kind = ProblemKind::kNotFound,
+        .detail = asked + (filter.viewer.is_visitor ? " has no run that visitors can see."
+                                                    : " has never been evaluated in this pool.")};
+    unknown.near = sources.boards.of(filter.viewer).with([&](Board& board) {
+      return near(board, filter.model + filter.commit);
+    });
     return tl::make_unexpected(std::move(unknown));
   }
   if (filter.commit.empty() && !rows.front().model().path().empty()) {
@@ -258,7 +261,7 @@ Answer tell_model(const ApiSources& sources, const Request& request, const Captu
     add_name(viewer, rows[i], json["jobs"].back());
   }
   MUSTER_ANSWER_DONE(add_reported_metrics(sources.archive, json["jobs"]));
-  sources.board.with([&](Board& board) {
+  sources.boards.of(viewer).with([&](Board& board) {
     const auto row = board.rows().find({pin.name(), pin.commit(), pin.dtype()});
     json["scores"] = Json::array();
     if (row != board.rows().end()) json["scores"] = board_scores_json(board, row->second);

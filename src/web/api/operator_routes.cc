@@ -58,13 +58,15 @@ Answer make_token(const ApiSources& sources, const Request& request, const Calle
   constexpr int64_t kMostHours = 8760;
   constexpr uint64_t kHour = 3600;
   Accounts& accounts = sources.accounts;
-  MUSTER_ANSWER(Body body, Body::read(request, {"role", "owner", "uses", "hours"}));
+  MUSTER_ANSWER(Body body, Body::read(request, {"role", "owner", "uses", "hours", "name"}));
   pb::CreateToken asked;
   asked.set_role(role_of(body.word("role", {"worker", "coordinator", "researcher"})));
   asked.set_owner(body.text("owner", {0, io::kMostNameBytes}));
   asked.set_uses(static_cast<uint32_t>(body.number("uses", 0, wire::kMostTokenUses)));
   asked.set_ttl_s(static_cast<uint64_t>(body.number("hours", 1, kMostHours)) * kHour);
+  if (body.has("name")) asked.set_label(body.text("name", {0, io::kMostNameBytes}));
   MUSTER_ANSWER_CHECK(body);
+  MUSTER_ANSWER_DONE(check_field("name", check_token_name(asked.label())));
   // As his account spells him: that is what others read.
   MUSTER_ANSWER(const auto person, accounts.people.find_by_name(asked.owner(), accounts.now_ms()));
   if (person) asked.set_owner(person->name);
@@ -108,7 +110,8 @@ std::string counted(int64_t count, const std::string& one) {
 
 void add_machines(Json& health, const PoolNow& now) {
   std::map<std::string, int64_t> versions;
-  int64_t quarantined = 0, coordinators = 0, refused = 0;
+  int64_t quarantined = 0, coordinators = 0, paused_coordinators = 0, refused = 0, workers = 0,
+          paused = 0;
   for (const auto& [id, machine] : now.machines) {
     if (machine.machine.is_refused()) ++refused;
     const bool is_here =
@@ -116,10 +119,13 @@ void add_machines(Json& health, const PoolNow& now) {
     if (!is_here) continue;
     ++versions[machine.machine.version()];
     if (machine.state == MachineState::kQuarantined) ++quarantined;
-    if (machine.state != MachineState::kCoordinating) continue;
-    ++coordinators;
-    add_part(health, "coordinator " + wire::short_id(id), true, "connected",
-             machine.machine.version(), id);
+    const bool coordinates = machine.state == MachineState::kCoordinating,
+               is_paused = machine.machine.paused();
+    ++(coordinates ? coordinators : workers);
+    if (is_paused) ++(coordinates ? paused_coordinators : paused);
+    if (!coordinates) continue;
+    add_part(health, "coordinator " + wire::short_id(id), !is_paused,
+             is_paused ? "paused, so it takes no job" : "connected", machine.machine.version(), id);
   }
   for (const auto& [version, machines] : versions) {
     if (health["versions"].size() < 20) {
@@ -134,7 +140,14 @@ void add_machines(Json& health, const PoolNow& now) {
     need(health, "no-coordinator",
          "no coordinator is connected; start 'muster coordinator' to run jobs",
          "/operator/machines");
+  } else if (paused_coordinators == coordinators) {
+    need(health, "no-coordinator",
+         std::string(wire::kCoordinatorIsPaused) + "; resume it to run jobs",
+         "/operator/machines?state=coordinating");
   }
+  if (paused > 0 && paused == workers)
+    need(health, "paused", "every worker is paused, so jobs wait",
+         "/operator/machines?state=paused");
   if (refused > 0) {
     need(health, "versions", counted(refused, "machine") + " refused for their version of muster",
          "/operator/machines?state=away");

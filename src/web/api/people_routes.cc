@@ -55,16 +55,17 @@ Answer list_users(const ApiSources& sources, const Request& request, const Calle
   return json_reply(page);
 }
 
-// What he may not do any more his tokens may not either. Before the row: else a server that does
-// not answer would leave them good. And behind it: until then he could make others.
-tl::expected<void, Problem> revoke_what_goes(Accounts& accounts, const io::Person& person,
-                                             const io::People::Change& change) {
-  const bool is_out = change.is_disabled.value_or(false);
-  const bool only_lends = change.role == io::PersonRole::kLender;
-  if (!is_out && !only_lends) return {};
-  const Status revoked = revoke_tokens(accounts, person.name, pb::POOL_ROLE_RESEARCHER);
-  if (!revoked) return problem(revoked.error());
-  return {};
+// A user's tokens follow the account. This runs before the row is written, so that nothing changes
+// while the server is unavailable, and again afterwards, for what happened in between.
+Status change_tokens(Accounts& accounts, const io::Person& person,
+                     const io::People::Change& change) {
+  if (change.is_disabled) {
+    MUSTER_TRY_STATUS(report_account(
+        accounts, person.name,
+        *change.is_disabled ? pb::SetAccount::STATE_DISABLED : pb::SetAccount::STATE_ENABLED));
+  }
+  if (change.role != io::PersonRole::kLender) return {};
+  return revoke_tokens(accounts, person.name, pb::POOL_ROLE_RESEARCHER);
 }
 
 tl::expected<io::People::Change, Problem> read_change(const Request& request) {
@@ -93,11 +94,14 @@ Answer patch_user(const ApiSources& sources, const Request& request, const Captu
                     (change.role && *change.role != io::PersonRole::kOperator);
   MUSTER_ANSWER(const bool is_only, accounts.people.is_only_operator(*person));
   if (goes && is_only) return only();
-  MUSTER_ANSWER_DONE(revoke_what_goes(accounts, *person, change));
+  MUSTER_ANSWER_DONE(change_tokens(accounts, *person, change));
   MUSTER_ANSWER(const auto changed,
                 accounts.people.change(person->id, change, accounts.asker(caller)));
-  if (changed == io::People::Changed::kOnlyOperator) return only();
-  MUSTER_ANSWER_DONE(revoke_what_goes(accounts, *person, change));
+  if (changed == io::People::Changed::kOnlyOperator) {
+    MUSTER_ANSWER_DONE(change_tokens(accounts, *person, {.role = {}, .is_disabled = false}));
+    return only();
+  }
+  MUSTER_ANSWER_DONE(change_tokens(accounts, *person, change));
   MUSTER_ANSWER(const auto listed, accounts.people.find_listed(person->id, accounts.now_ms()));
   if (!listed) return problem(ProblemKind::kNotFound, "This account has just been deleted.");
   auto machines = count_machines(sources);

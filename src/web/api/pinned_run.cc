@@ -45,8 +45,10 @@ void add_p(Json& versus, double p) {
 }  // namespace
 
 tl::expected<void, Problem> test_against(const ApiSources& sources, const std::string& run,
-                                         Json& board) {
-  const auto pinned = find_run_items(sources, run);
+                                         const wire::JobViewer& viewer, Json& board) {
+  // The reply is cached for the viewer's whole audience, so neither a name nor a link counts.
+  const wire::JobViewer audience{.name = "", .is_visitor = viewer.is_visitor};
+  const auto pinned = find_run_items(sources, run, audience);
   if (!pinned) return tl::make_unexpected(pinned.error());
   if (!wire::route_of(pinned->row).is_rankable) {
     return problem(ProblemKind::kUnprocessable, "An uploaded job cannot be the baseline.");
@@ -72,7 +74,7 @@ tl::expected<void, Problem> test_against(const ApiSources& sources, const std::s
       row["versus"]["verdict"] = "other_metric";
       continue;
     }
-    const auto other = find_run_items(sources, name);
+    const auto other = find_run_items(sources, name, audience);
     if (!other && other.error().kind == ProblemKind::kGone) continue;  // They were not kept.
     if (!other) return tl::make_unexpected(other.error());
     for (const auto& one : results::compare_runs(*pinned, *other)) {

@@ -15,6 +15,6 @@ constexpr size_t kMostTested = 200;
 // than the task's main one there is no test. Reads a line of marks a row; where one cannot be read
 // there is no answer, since each p is corrected for how many rows were tested.
 tl::expected<void, Problem> test_against(const ApiSources& sources, const std::string& run,
-                                         Json& board);
+                                         const wire::JobViewer& viewer, Json& board);
 
 }  // namespace muster::web

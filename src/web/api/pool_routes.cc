@@ -30,7 +30,7 @@ Answer tell_pool(const ApiSources& sources, const Request& request) {
   const Parameters parameters(request, {});
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(const auto now, pool_now(sources));
-  Json json = pool_json(*now);
+  Json json = pool_json(*now, viewer_or_visitor(sources, request));
   json["settled"] = sources.settled();
   Reply reply = json_reply(json);
   set_tag(request, reply);
@@ -109,8 +109,8 @@ struct MachineFilter {
 };
 
 std::set<std::string, std::less<>> read_machine_states(Parameters& parameters) {
-  static const std::set<std::string> known{"computing",   "storing", "idle",   "coordinating",
-                                           "quarantined", "away",    "removed"};
+  static const std::set<std::string> known{"computing",   "storing", "idle", "coordinating",
+                                           "quarantined", "paused",  "away", "removed"};
   std::set<std::string, std::less<>> states;
   for (const std::string& word : parameters.list("state", known.size())) {
     if (!known.contains(word)) parameters.refuse("state", "Unknown machine state: " + word);
@@ -121,7 +121,7 @@ std::set<std::string, std::less<>> read_machine_states(Parameters& parameters) {
 
 // With whose it is and what he calls it, for himself and for operators.
 Json row_for(const PoolNow& now, const MachineNow& machine, const PoolViewer& viewer) {
-  Json json = machine_json(now, machine);
+  Json json = machine_json(now, machine, job_viewer(viewer.caller));
   json["mine"] = viewer.owns(machine.machine);
   if (!viewer.sees_all_of(machine.machine)) return json;
   const std::string& owner = machine.machine.owner();
@@ -234,6 +234,20 @@ tl::expected<std::shared_ptr<EventQueue>, Problem> open_stream(const ApiSources&
   return nullptr;
 }
 
+// A visitor who has a run's link gets that job's events too.
+std::set<std::string> topics_for(const ApiSources& sources, const Request& request,
+                                 const std::vector<std::string>& topics) {
+  const wire::JobViewer viewer = viewer_or_visitor(sources, request);
+  std::set<std::string> followed = topics_to_follow(topics, viewer);
+  for (const std::string& topic : topics) {
+    if (!viewer.has_link || !topic.starts_with("job:")) continue;
+    const auto run = sources.archive.run(topic.substr(topic.find(':') + 1), std::nullopt);
+    if (run && *run && viewer.has_link(**run))
+      followed.insert(topics_of_audience({topic}, {}).front());
+  }
+  return followed;
+}
+
 Answer follow_events(const ApiSources& sources, const Request& request) {
   Parameters parameters(request, {"topics", "after"});
   const auto topics = parameters.list("topics", kMostTopics);
@@ -245,10 +259,8 @@ Answer follow_events(const ApiSources& sources, const Request& request) {
   const std::string after =
       again.empty() ? parameters.text("after", kMostText).value_or("") : std::string(again);
   MUSTER_ANSWER_CHECK(parameters);
-  // Public events do not need the database, so they continue while it is unavailable.
-  const wire::JobViewer viewer = job_viewer(sources, request).value_or(wire::JobViewer());
   MUSTER_ANSWER(auto events,
-                open_stream(sources, request, topics_to_follow(topics, viewer), after));
+                open_stream(sources, request, topics_for(sources, request, topics), after));
   if (!events) {
     return to_problem(
         Problem{.kind = ProblemKind::kTooManyRequests,

@@ -18,6 +18,13 @@ constexpr size_t kMostMachinesTold = 400;  // Who missed more reads the map agai
 constexpr size_t kMostEndsRead = 200;
 constexpr size_t kMostNewRunsRead = 20;
 
+Result<RunCounts> count_runs(io::Archive& archive, const wire::JobViewer& viewer) {
+  MUSTER_TRY(const auto counts, archive.count_runs(viewer));
+  RunCounts runs;
+  for (const auto& count : counts) runs[count.state] = count.runs;
+  return runs;
+}
+
 }  // namespace
 
 PoolWatch::PoolWatch(Sources sources) : sources_(std::move(sources)) {}
@@ -83,12 +90,15 @@ void PoolWatch::look(int64_t now_ms) {
 
 Status PoolWatch::read_database() {
   MUSTER_TRY(const int64_t revision, sources_.archive.recount_revision());
-  MUSTER_TRY(const auto counts, sources_.archive.count_runs());
-  std::map<std::string, int64_t> runs;
-  for (const auto& count : counts) runs[count.state] = count.runs;
+  MUSTER_TRY(auto runs, count_runs(sources_.archive, {}));
   const bool has_new_local_runs = sources_.is_local && revision_ && runs != history_.now().runs;
-  MUSTER_TRY_STATUS(sources_.board.refresh(sources_.archive, has_new_local_runs));
-  history_.note_runs(std::move(runs));
+  MUSTER_TRY_STATUS(sources_.boards.of_members.refresh(sources_.archive, has_new_local_runs));
+  RunCounts runs_for_visitors;
+  if (!sources_.is_local) {
+    MUSTER_TRY(runs_for_visitors, count_runs(sources_.archive, wire::JobViewer::visitor()));
+    MUSTER_TRY_STATUS(sources_.boards.of_visitors.refresh(sources_.archive));
+  }
+  history_.note_runs(std::move(runs), std::move(runs_for_visitors));
   if (has_new_local_runs || revision != revision_.value_or(revision)) note_revised_runs();
   revision_ = revision;
   return {};
@@ -152,7 +162,17 @@ void PoolWatch::tell(const PoolHistory::Changes& changes) {
   tell_settled();
   tell_results();
   if (!is_news) return;
-  sources_.events.tell({"pool"}, "pool", pool_event(now).dump());
+  tell_each_audience({"pool"}, "pool",
+                     [&](const wire::JobViewer& viewer) { return pool_event(now, viewer); });
+}
+
+void PoolWatch::tell_each_audience(const std::vector<std::string>& topics, std::string_view name,
+                                   const std::function<Json(const wire::JobViewer&)>& event) {
+  const wire::JobViewer member, visitor = wire::JobViewer::visitor();
+  const std::string to_members = event(member).dump(), to_visitors = event(visitor).dump();
+  if (to_members == to_visitors) return sources_.events.tell(topics, name, to_members);
+  sources_.events.tell(topics_of_audience(topics, member), name, to_members);
+  sources_.events.tell(topics_of_audience(topics, visitor), name, to_visitors);
 }
 
 void PoolWatch::tell_machines(const std::vector<std::string>& machines) {
@@ -163,7 +183,9 @@ void PoolWatch::tell_machines(const std::vector<std::string>& machines) {
     if (machine == now.machines.end()) continue;
     std::vector<std::string> topics{"machine:" + id};
     if (!are_many) topics.emplace_back("pool");
-    sources_.events.tell(topics, "machine", machine_event(now, machine->second).dump());
+    tell_each_audience(topics, "machine", [&](const wire::JobViewer& viewer) {
+      return machine_event(now, machine->second, viewer);
+    });
   }
   if (are_many) {
     sources_.events.tell({"pool"}, "resync", Json{{"topics", Json::array({"map"})}}.dump());
@@ -187,7 +209,8 @@ void PoolWatch::tell_marks(const pb::JobRow& row) {
   for (const MarksHistory::Change& change : marks_.note(row.job(), row.run(), *marks)) {
     sources_.events.tell(topics_to_publish({"job:" + row.job()}, row), "marks",
                          marks_event(row, change).dump());
-    if (change.settled >= 0 && wire::may_see({}, row)) newest_ = {row, change.task, change.settled};
+    if (change.settled >= 0 && wire::may_see(wire::JobViewer::visitor(), row))
+      newest_ = {row, change.task, change.settled};
   }
 }
 
@@ -236,7 +259,8 @@ bool PoolWatch::tell_end(const std::string& job) {
 
 // Until something settles the newest item is one of the last run that is done.
 void PoolWatch::tell_last_run() {
-  const auto runs = sources_.archive.runs({.states = {"done"}}, {}, 1);
+  const auto runs =
+      sources_.archive.runs({.states = {"done"}, .viewer = wire::JobViewer::visitor()}, {}, 1);
   if (runs && !runs->empty()) tell_marks(runs->front());
 }
 
@@ -255,9 +279,13 @@ void PoolWatch::tell_settled() {
 }
 
 void PoolWatch::tell_results() {
-  const uint64_t revision = sources_.board.revision();
-  for (const pb::JobRow& row : sources_.board.take_news()) {
-    sources_.events.tell({"pool", "board"}, "result", result_event(revision, row).dump());
+  for (const wire::JobViewer& audience : {wire::JobViewer(), wire::JobViewer::visitor()}) {
+    SharedBoard& board = sources_.boards.of(audience);
+    const uint64_t revision = board.revision();
+    for (const pb::JobRow& row : board.take_news()) {
+      sources_.events.tell(topics_of_audience({"pool", "board"}, audience), "result",
+                           result_event(revision, row).dump());
+    }
   }
 }
 

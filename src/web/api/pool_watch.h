@@ -35,7 +35,7 @@ class PoolWatch {
   struct Sources {
     std::function<Result<pb::PoolStatus>()> status;  // May block.
     io::Archive& archive;
-    SharedBoard& board;
+    Boards& boards;
     EventLog& events;
     std::function<void(const std::string& news)> on_news;  // For the log.
     std::function<int64_t()> now_ms;                       // Unix time.
@@ -64,6 +64,8 @@ class PoolWatch {
   Status read_database();
   void note_revised_runs();
   void tell(const PoolHistory::Changes& changes);
+  void tell_each_audience(const std::vector<std::string>& topics, std::string_view name,
+                          const std::function<Json(const wire::JobViewer&)>& event);
   void tell_machines(const std::vector<std::string>& machines);
   void tell_marks(const std::vector<std::string>& moved);
   void tell_marks(const pb::JobRow& row);

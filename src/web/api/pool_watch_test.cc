@@ -8,6 +8,7 @@
 #include "io/database/jobs/revise_job.h"
 #include "io/database/schema/rows.h"
 #include "io/database/schema/schema.h"
+#include "web/live/private_topics.h"
 #include "wire/pages/run_items.h"
 #include "wire/results/item_marks.h"
 
@@ -28,7 +29,7 @@ class PoolWatchTest : public io::DatabaseTest {
     watch_ = std::make_unique<PoolWatch>(
         PoolWatch::Sources{.status = [this] { return status_; },
                            .archive = *archive_,
-                           .board = board_,
+                           .boards = boards_,
                            .events = events_,
                            .on_news = [this](const std::string& news) { news_.push_back(news); }});
   }
@@ -67,14 +68,14 @@ class PoolWatchTest : public io::DatabaseTest {
   }
 
   // From now on.
-  std::shared_ptr<EventQueue> follow(const std::set<std::string>& topics) {
-    auto reader = events_.follow(topics, "");
+  std::shared_ptr<EventQueue> follow(const std::vector<std::string>& topics) {
+    auto reader = events_.follow(topics_to_follow(topics, {}), "");
     (void)reader->take();
     return reader;
   }
 
   Result<pb::PoolStatus> status_;
-  SharedBoard board_;
+  Boards boards_;
   EventLog events_{"b"};
   std::unique_ptr<io::Connection> writer_;
   std::unique_ptr<io::Archive> archive_;
@@ -254,12 +255,12 @@ TEST_P(PoolWatchTest, ForgetsARemovedRun) {
   const auto reader = follow({"pool"});
   watch_->look(1000);
   ASSERT_THAT(reader->take().text, HasSubstr("event: settled"));
-  const uint64_t revision = board_.revision();
+  const uint64_t revision = boards_.of_members.revision();
 
   io::revise_job(*writer_, {.job = "aa", .removed = {1}});
   watch_->look(3000);
   EXPECT_EQ(watch_->settled(), nullptr);
-  EXPECT_GT(board_.revision(), revision) << "cached replies are named by it";
+  EXPECT_GT(boards_.of_members.revision(), revision) << "cached replies are named by it";
   EXPECT_THAT(reader->take().text, HasSubstr("event: resync"));
   EXPECT_THAT(events_.follow({"pool"}, before)->take().text, Not(HasSubstr("event: settled")));
 }

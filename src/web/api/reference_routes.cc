@@ -6,6 +6,7 @@
 #include "eval/tasks/task_group.h"
 #include "eval/tasks/task_sets.h"
 #include "web/api/api.h"
+#include "web/api/find_run.h"
 #include "web/api/submitted_settings.h"
 #include "web/board/board_view.h"
 #include "web/board/catalog.h"
@@ -65,7 +66,7 @@ Answer list_tasks(const ApiSources& sources, const Request& request) {
   const Parameters parameters(request, {});
   MUSTER_ANSWER_CHECK(parameters);
   Json items = Json::array(), groups = Json::array(), others = Json::array();
-  sources.board.with([&](const Board& board) {
+  sources.boards.of(viewer_or_visitor(sources, request)).with([&](const Board& board) {
     for (const eval::Task& task : eval::tasks()) items.push_back(task_json(board, task));
     for (const eval::Group& group : eval::groups()) groups.push_back(group_json(board, group));
     for (const auto& [name, other] : board.other_tasks()) {

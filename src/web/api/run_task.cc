@@ -146,6 +146,7 @@ Result<ItemView> view_of(const pb::JobRow& run, RunTask& task,
                 .wanted = run.request().redundancy(),
                 .task = &task.outline.result,
                 .samples = task.outline.samples};
+  MUSTER_TRY(const results::QuestionFrame frame, task.text.frame());
   MUSTER_TRY(view.question, task.text.at(static_cast<size_t>(number)));
   view.text = task.text.status();
   const auto found = results.find(number);
@@ -165,6 +166,7 @@ Result<ItemView> view_of(const pb::JobRow& run, RunTask& task,
   view.kind =
       view.question ? view.question->kind : kind_without_text(run, *view.scoring, view.result);
   view.row = answer_row_of(view);
+  if (view.question) view.row.listed = results::ListedQuestion(view.question->item, frame);
   return view;
 }
 
@@ -179,7 +181,8 @@ Json run_task_json(const pb::JobRow& run, const RunTask& task) {
 
 Result<Json> settled_item(io::Archive& archive, const pb::JobRow& run, const std::string& task,
                           int64_t number) {
-  MUSTER_TRY(auto found, find_run_task(archive, run, task, wire::text_access({}, run, {})));
+  MUSTER_TRY(auto found, find_run_task(archive, run, task,
+                                       wire::text_access(wire::JobViewer::visitor(), run, {})));
   if (!found || found->text.status() != TextStatus::kShown) return Json();
   if (found->outline.scoring.external) return Json();  // Its items are scored only at the end.
   MUSTER_TRY(const auto results, results_of(archive, run, task, {number}));
@@ -191,9 +194,10 @@ Result<Json> settled_item(io::Archive& archive, const pb::JobRow& run, const std
   return json;
 }
 
-Result<Json> charge_json(io::Archive& archive, const pb::Charge& charge) {
+Result<Json> charge_json(io::Archive& archive, const pb::Charge& charge,
+                         const wire::JobViewer& viewer) {
   MUSTER_TRY(const auto run, archive.run(charge.job(), charge.run()));
-  if (!run) return Json();
+  if (!run || !wire::may_see(viewer, *run)) return Json();
   MUSTER_TRY(const auto outlines, read_outlines(archive, *run));
   const auto place = place_of(outlines, charge.item());
   if (!place) return Json();

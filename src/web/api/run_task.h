@@ -71,7 +71,9 @@ Json run_task_json(const pb::JobRow& run, const RunTask& task);
 Result<Json> settled_item(io::Archive& archive, const pb::JobRow& run, const std::string& task,
                           int64_t number);
 
-// An answer that others outvoted. Null: what became of the item is not kept, or not yet.
-Result<Json> charge_json(io::Archive& archive, const pb::Charge& charge);
+// An answer that others outvoted. Null: what became of the item is not kept, or not yet, or the
+// viewer may not see the run.
+Result<Json> charge_json(io::Archive& archive, const pb::Charge& charge,
+                         const wire::JobViewer& viewer);
 
 }  // namespace muster::web

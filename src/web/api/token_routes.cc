@@ -7,6 +7,7 @@
 #include "web/request/cursors.h"
 #include "web/request/parameters.h"
 #include "wire/most_asked.h"
+#include "wire/records/token_access.h"
 
 namespace muster::web {
 namespace {
@@ -100,17 +101,11 @@ tl::expected<void, Problem> check_room(Accounts& accounts, const Caller& caller,
   auto rows = accounts.token_archive.list(caller.person.name, kind.role, {}, 10 * kMostTokens);
   if (!rows) return problem(rows.error());
   const auto good = std::count_if(rows->begin(), rows->end(), [&](const pb::TokenRow& row) {
-    const bool is_spent = row.uses() != 0 && row.used() >= row.uses();
-    return row.revoked_at_ms() == 0 && row.expires_at_ms() > accounts.now_ms() && !is_spent;
+    return wire::admits_more(row, accounts.now_ms());
   });
   if (static_cast<size_t>(good) < kMostTokens) return {};
   return problem(ProblemKind::kConflict,
                  "You have 100 active tokens, which is the limit. Revoke one first.");
-}
-
-Status check_label(const std::string& label) {
-  if (label.size() <= io::kMostNameBytes && printable(label) == label) return {};
-  return fail(Code::kInvalidArgument, "Use at most 64 bytes of UTF-8 and no control characters.");
 }
 
 tl::expected<void, Problem> check_role(const Caller& caller, const Kind& kind) {
@@ -167,7 +162,7 @@ Answer make_api_token(Accounts& accounts, const Request& request, const Caller& 
   asked.set_label(body.text("name", kTokenNameText));
   const auto days = body.number_or_null("days", 1, kMostDays);
   MUSTER_ANSWER_CHECK(body);
-  MUSTER_ANSWER_DONE(check_field("name", check_label(asked.label())));
+  MUSTER_ANSWER_DONE(check_field("name", check_token_name(asked.label())));
   asked.set_ttl_s(days ? static_cast<uint64_t>(*days) * kDay : kUntilRevoked);
   MUSTER_ANSWER(const MadeToken made,
                 make_own_token(accounts, request, caller, kApi, std::move(asked)));
@@ -204,6 +199,11 @@ void add_kind(Routes& routes, Accounts& accounts, const Kind& kind, Right right)
 
 }  // namespace
 
+Status check_token_name(const std::string& name) {
+  if (name.size() <= io::kMostNameBytes && printable(name) == name) return {};
+  return fail(Code::kInvalidArgument, "Use at most 64 bytes of UTF-8 and no control characters.");
+}
+
 tl::unexpected<Problem> server_problem(const Error& error) {
   if (error.code != Code::kPermission) return refusal(error);
   return problem(ProblemKind::kUnavailable,
@@ -222,6 +222,16 @@ Status revoke_tokens(Accounts& accounts, const std::string& owner, pb::PoolRole 
     if (row.revoked_at_ms() == 0) MUSTER_TRY_STATUS(accounts.acts().revoke_token(row.id()));
   }
   return {};
+}
+
+Status report_account(Accounts& accounts, const std::string& name, pb::SetAccount::State state) {
+  pb::SetAccount account;
+  account.set_name(name);
+  account.set_state(state);
+  Status told = accounts.acts().set_account ? accounts.acts().set_account(account) : Status();
+  if (told) return {};
+  MUSTER_TRY(const auto tokens, accounts.token_archive.unrevoked_ids(name));
+  return tokens.empty() ? Status() : told;
 }
 
 tl::expected<void, Problem> revoke_with_password(Accounts& accounts, const std::string& owner) {

@@ -96,7 +96,8 @@ void Board::add(const pb::JobRow& job) {
     if (!why_not_ranked(job, task).empty()) return;
     const Json settings = results::score_settings(job, task);
     const std::string id = results::settings_id(settings);
-    if (!settings_labels_.contains(id) || !wire::has_owner_texts(job))
+    if (!settings_labels_.contains(id) ||
+        (!wire::has_owner_texts(job) && !job.has_published_scores()))
       settings_labels_[id] = results::describe_settings(settings);
     if (!wire::route_of(job).is_built_in() && first_task_of(task.task()) == nullptr) {
       int64_t& documents = other_tasks_[task.task()].documents;

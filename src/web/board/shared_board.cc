@@ -19,7 +19,7 @@ Status SharedBoard::rebuild(io::Archive& archive) {
   auto board = std::make_shared<Board>(revision() + 1);
   io::Archive::Place place;
   for (size_t count = kPiece; count == kPiece;) {
-    MUSTER_TRY(const auto rows, archive.done_runs(place, kPiece));
+    MUSTER_TRY(const auto rows, archive.done_runs(place, kPiece, audience_));
     count = rows.size();
     for (const pb::JobRow& row : rows) {
       place = {row.ended_at_ms(), row.job(), row.run()};
@@ -37,7 +37,7 @@ Status SharedBoard::refresh(io::Archive& archive, bool reads_all) {
   recounts_ = recounts;
   io::Archive::Place place{.ms = std::max<int64_t>(0, latest_ms_ - kOverlapMs)};
   for (size_t count = kPiece; count == kPiece;) {
-    MUSTER_TRY(const auto rows, archive.done_runs(place, kPiece));
+    MUSTER_TRY(const auto rows, archive.done_runs(place, kPiece, audience_));
     count = rows.size();
     const std::lock_guard lock(mutex_);
     for (const pb::JobRow& row : rows) {

@@ -16,6 +16,9 @@ namespace muster::web {
 // The board as one thread reads it out of the database and others look at it.
 class SharedBoard {
  public:
+  // It has the runs that `audience` may see.
+  explicit SharedBoard(wire::JobViewer audience = {}) : audience_(std::move(audience)) {}
+
   // Reads what is done since it was called last. Rows may be committed a little later than they
   // say they ended, so the last kOverlap are read again. With `reads_all`, all rows are.
   Status refresh(io::Archive& archive, bool reads_all = false);
@@ -49,6 +52,7 @@ class SharedBoard {
   // Reads all runs again, after some have lost votes.
   Status rebuild(io::Archive& archive);
 
+  const wire::JobViewer audience_;
   mutable std::mutex mutex_;  // Guards what follows.
   std::shared_ptr<Board> board_ = std::make_shared<Board>();
   std::vector<pb::JobRow> news_;  // kMostNews; further ones are on the board, and no news.
@@ -59,6 +63,15 @@ class SharedBoard {
   int64_t latest_ms_ = 0;
   std::map<std::pair<std::string, uint32_t>, int64_t>
       recent_;  // Runs that were read, by their end.
+};
+
+// A rank would reveal the rows above it, so visitors have a board of their own.
+struct Boards {
+  SharedBoard of_members, of_visitors{wire::JobViewer::visitor()};
+
+  SharedBoard& of(const wire::JobViewer& viewer) {
+    return viewer.is_visitor ? of_visitors : of_members;
+  }
 };
 
 }  // namespace muster::web

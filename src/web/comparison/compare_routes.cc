@@ -7,6 +7,7 @@
 #include <span>
 #include <utility>
 
+#include "base/lower_case.h"
 #include "results/comparison/comparison_json.h"
 #include "results/comparison/comparison_words.h"
 #include "results/comparison/overall_difference.h"
@@ -16,8 +17,10 @@
 #include "results/summary/value_rows.h"
 #include "web/api/api.h"
 #include "web/api/find_run.h"
+#include "web/comparison/compared_items.h"
 #include "web/comparison/summary_route.h"
 #include "web/http/json_reply.h"
+#include "web/items/shared_questions.h"
 #include "web/items/stored_parts.h"
 #include "web/items/stored_task.h"
 #include "web/json/grade_json.h"
@@ -30,8 +33,6 @@
 #include "wire/model/model_label.h"
 #include "wire/results/document_count.h"
 #include "wire/results/grades.h"
-#include "wire/results/item_marks.h"
-#include "wire/results/merge_scores.h"
 #include "wire/results/subset_score.h"
 #include "wire/route.h"
 #include "wire/runs/audience.h"
@@ -43,16 +44,6 @@ namespace {
 
 using results::RunItems;
 using results::TaskComparison;
-
-struct CompareQuery {
-  std::string a, b, task, only;
-  std::optional<std::string> cursor;
-  size_t size = 0;
-  std::optional<Caller> caller;
-  wire::JobViewer viewer;
-  bool by_scorer = false;  // By muster's metric instead of the main one.
-  VerdictChoice verdict;
-};
 
 CompareQuery read_compare_query(Parameters& parameters) {
   CompareQuery query;
@@ -74,6 +65,8 @@ CompareQuery read_compare_query(Parameters& parameters) {
   query.verdict = or_leading(verdict);
   // `by` names a metric of the job itself.
   if (!verdict.is_asked && parameters.text("by", kMostText)) query.verdict = {.is_asked = true};
+  query.group = read_group_filter(parameters);
+  query.phrase = lower(parameters.text("q", kMostText).value_or(""));
   query.cursor = parameters.text("cursor", kMostCursor);
   query.size = static_cast<size_t>(page_size(parameters));
   return query;
@@ -165,181 +158,6 @@ Json side_json(const CompareQuery& query, const RunItems& run, const TaskCompari
   return side;
 }
 
-// A run's task. Its marks hold the verdicts of the main metric.
-struct ComparedRunTask : RunTask {
-  std::optional<std::vector<double>> scorer_values;  // By document. They replace the marks.
-  bool has_credit = false;  // Whether values other than 0 and 1 are shown and compared.
-};
-
-// The number of correct samples of a document that the task has.
-int64_t right_samples(const ComparedRunTask& task, size_t document) {
-  if (task.scorer_values) {
-    return std::llround(std::clamp(task.scorer_values->at(document), 0.0, 1.0) *
-                        static_cast<double>(task.outline.samples));
-  }
-  const auto samples = static_cast<size_t>(task.outline.samples);
-  const std::string_view marks = std::string_view(task.marks).substr(document * samples, samples);
-  return std::count_if(marks.begin(), marks.end(), [](char one) {
-    return (wire::marks_of(one) & wire::item_mark::kRight) != 0;
-  });
-}
-
-bool is_mostly_right(const ComparedRunTask& task, size_t document) {
-  return 2 * right_samples(task, document) > task.outline.samples;
-}
-
-const char* who_is_right(bool in_a, bool in_b) {
-  return in_a ? (in_b ? "both_right" : "only_a") : (in_b ? "only_b" : "both_wrong");
-}
-
-// ---- The items of a page.
-
-struct Pair {
-  ComparedRunTask a, b;
-  std::vector<std::optional<size_t>> partners{};  // B's document for each of A's.
-};
-
-Pair paired_tasks(RunTask a, RunTask b, const TaskComparison& what, bool has_values,
-                  bool has_credit) {
-  Pair tasks{{std::move(a), std::nullopt, has_credit}, {std::move(b), std::nullopt, has_credit}};
-  const auto documents = [](const RunTask& task) {
-    return task.marks.size() / static_cast<size_t>(task.outline.samples);
-  };
-  const size_t in_a = documents(tasks.a), in_b = documents(tasks.b);
-  tasks.partners.resize(in_a);
-  if (has_values) {
-    tasks.a.scorer_values.emplace(in_a);
-    tasks.b.scorer_values.emplace(in_b);
-  }
-  for (size_t i = 0; std::cmp_less(i, what.common); ++i) {
-    const results::DocumentPair pair = what.pair(i);
-    if (pair.a >= in_a || pair.b >= in_b) continue;
-    tasks.partners[pair.a] = pair.b;
-    if (!has_values) continue;
-    (*tasks.a.scorer_values)[pair.a] = what.values_a[i];
-    (*tasks.b.scorer_values)[pair.b] = what.values_b[i];
-  }
-  return tasks;
-}
-
-// `from` and the result count A's items. A document is listed as its first item.
-PickedItems pick(const CompareQuery& query, const Pair& tasks, int64_t from) {
-  const auto in_a = static_cast<size_t>(tasks.a.outline.samples);
-  const auto is_candidate = [&](size_t number) {
-    const size_t document = number / in_a;
-    const std::optional<size_t> partner = tasks.partners[document];
-    if (number % in_a != 0 || !partner) return false;
-    const bool by_a = is_mostly_right(tasks.a, document), by_b = is_mostly_right(tasks.b, *partner);
-    if (query.only == "changed" && tasks.a.has_credit)
-      return tasks.a.scorer_values->at(document) != tasks.b.scorer_values->at(*partner);
-    if (query.only == "changed") return by_a != by_b;
-    return query.only.empty() || query.only == who_is_right(by_a, by_b);
-  };
-  return pick_items({from, tasks.partners.size() * in_a, query.size}, is_candidate);
-}
-
-Json document_answer_json(const ComparedRunTask& task, const ItemView& first) {
-  Json json = compare_answer_json(first);
-  const auto document = static_cast<size_t>(first.number / first.samples);
-  json["right"] = is_mostly_right(task, document);
-  if (task.scorer_values) {
-    const Json grade = grade_json(first, false);
-    const Json& answer = get_or_null(grade, "answer");
-    json["answer"] = answer == "" ? Json() : answer;
-  }
-  if (Json text = first.kind == eval::Kind::kGenerate ? compared_text_json(first) : Json();
-      !text.is_null()) {
-    text["right"] = task.scorer_values && first.result->has_grade()
-                        ? first.result->grade().miss() == pb::MISS_NONE
-                        : (first.result->marks() & wire::item_mark::kRight) != 0;
-    json["text"] = std::move(text);
-  }
-  const double credit = task.has_credit ? task.scorer_values->at(document) : 0;
-  if (credit != 0 && credit != 1) json["credit"] = finite(credit);
-  if (first.samples == 1) return json;
-  json["samples"] = {
-      {"first", first.number}, {"count", first.samples}, {"right", right_samples(task, document)}};
-  return json;
-}
-
-// As results_of(), with the verdicts that this comparison has computed.
-Result<std::map<int64_t, KeptResult>> compared_results(io::Archive& archive, const RunItems& run,
-                                                       const std::string& task,
-                                                       const std::vector<int64_t>& numbers) {
-  MUSTER_TRY(auto found, results_of(archive, run.row, task, numbers));
-  const auto scores = std::ranges::find(run.scores, task, &pb::ItemScores::task);
-  for (auto& [number, kept] : found) {
-    if (scores != run.scores.end() && number < scores->items_size())
-      wire::merge_scores(scores->items(static_cast<int>(number)), kept.result);
-  }
-  return found;
-}
-
-// It moves `picked.next` forward if the first items have very long prompts.
-tl::expected<Json, Problem> items_json(const ApiSources& sources, const RunItems& a,
-                                       const RunItems& b, Pair& tasks, PickedItems& picked) {
-  const std::vector<int64_t>& numbers = picked.numbers;
-  std::vector<int64_t> numbers_in_b;
-  for (const int64_t number : numbers) {
-    const size_t partner = *tasks.partners[static_cast<size_t>(number / tasks.a.outline.samples)];
-    numbers_in_b.push_back(static_cast<int64_t>(partner) * tasks.b.outline.samples);
-  }
-  std::vector<int64_t> ascending_in_b = numbers_in_b;
-  std::ranges::sort(ascending_in_b);
-  MUSTER_ANSWER(const auto of_a, compared_results(sources.archive, a, tasks.a.name(), numbers));
-  MUSTER_ANSWER(const auto of_b,
-                compared_results(sources.archive, b, tasks.b.name(), ascending_in_b));
-  Json items = Json::array();
-  for (size_t i = 0; i < numbers.size(); ++i) {
-    if (tasks.a.text.has_read_enough() || tasks.b.text.has_read_enough()) {
-      picked.next = numbers[i];
-      break;
-    }
-    MUSTER_ANSWER(const ItemView in_a, view_of(a.row, tasks.a, of_a, numbers[i]));
-    MUSTER_ANSWER(const ItemView in_b, view_of(b.row, tasks.b, of_b, numbers_in_b[i]));
-    if (in_a.result == nullptr || in_b.result == nullptr) continue;
-    items.push_back({{"number", in_a.number / in_a.samples},
-                     {"question", ""},
-                     {"gold", gold_label(in_a)},
-                     {"target", target_line(in_a)},
-                     {"a", document_answer_json(tasks.a, in_a)},
-                     {"b", document_answer_json(tasks.b, in_b)}});
-    items.back().update(question_lines_json(in_a));
-    if (in_b.number / in_b.samples != in_a.number / in_a.samples)
-      items.back()["number_b"] = in_b.number / in_b.samples;
-    if (!gold_label(in_a).is_null())
-      items.back()["gold_text"] = in_a.question->options[in_a.row.right_choices.front()];
-  }
-  return items;
-}
-
-tl::expected<void, Problem> add_items(const ApiSources& sources, const CompareQuery& query,
-                                      const RunItems& a, const RunItems& b,
-                                      const TaskComparison& what, Json& json) {
-  MUSTER_ANSWER(RunTask of_a, find_task(sources, a.row, what.task, query.caller));
-  MUSTER_ANSWER(RunTask of_b, find_task(sources, b.row, what.task_of_b, query.caller));
-  if (wire::items_per_document(of_a.outline.result) == 0 ||
-      wire::items_per_document(of_b.outline.result) == 0)
-    return {};
-  const bool has_values = query.by_scorer && what.result.has_value();
-  const bool has_credit = has_values && !what.has_samples;
-  Pair tasks = paired_tasks(std::move(of_a), std::move(of_b), what, has_values, has_credit);
-  MUSTER_ANSWER(const auto pool, sources.archive.pool());
-  const Cursors cursors(pool.pool());
-  const std::string list = "compare " + query.a + " " + query.b + " " + what.task + " " +
-                           query.only + (query.by_scorer ? " by muster" : "");
-  int64_t from = 0;
-  if (query.cursor) {
-    MUSTER_ANSWER(const Json place, cursors.read(list, *query.cursor, 0));
-    from = place.get<int64_t>();
-  }
-  PickedItems picked = pick(query, tasks, from);
-  MUSTER_ANSWER(json["items"], items_json(sources, a, b, tasks, picked));
-  json["text_status"] = to_string(tasks.a.text.status());
-  if (picked.next) json["next"] = cursors.make(list, *picked.next);
-  return {};
-}
-
 // ---- The whole.
 
 // The released schema bounds `sentence`.
@@ -406,7 +224,9 @@ const TaskComparison* choose(const std::vector<TaskComparison>& all, const std::
     if (one.common + one.changed_targets > 0 && !one.is_group && (task.empty() || one.task == task))
       return &one;
   }
-  return nullptr;
+  // A link from B's page has B's name for the task.
+  const auto renamed = std::ranges::find(all, task, &TaskComparison::task_of_b);
+  return renamed != all.end() && renamed->task != task ? &*renamed : nullptr;
 }
 
 // A file's task may have another name in B, so A's first task is the fallback.
@@ -444,7 +264,8 @@ std::string name_of_side(const wire::JobViewer& viewer, const pb::JobRow& run) {
 }
 
 Answer compare(const ApiSources& sources, RegradedRuns& regraded, const Request& request) {
-  Parameters parameters(request, {"a", "b", "task", "by", "only", "limit", "cursor", "verdict"});
+  Parameters parameters(request, {"a", "b", "task", "by", "only", "q", "part", "group_by", "group",
+                                  "limit", "cursor", "verdict"});
   CompareQuery query = read_compare_query(parameters);
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(query.viewer, job_viewer(sources, request));
@@ -460,10 +281,7 @@ Answer compare(const ApiSources& sources, RegradedRuns& regraded, const Request&
                 apply_verdict(sources.archive, query.verdict, query.viewer, a.row));
   MUSTER_ANSWER(const auto gradings_b,
                 apply_verdict(sources.archive, query.verdict, query.viewer, b.row));
-  // An upload's task shares nothing with a built-in one, whatever it is called.
-  const wire::Route of_a = wire::route_of(a.row), of_b = wire::route_of(b.row);
-  if (of_a.is_upload() != of_b.is_upload() && !a.row.is_imported() && !b.row.is_imported() &&
-      (of_a.is_own_benchmark() || of_b.is_own_benchmark())) {
+  if (!may_be_compared(a.row, b.row)) {
     return problem(ProblemKind::kConflict,
                    "An uploaded job can be compared only with another uploaded job.");
   }
@@ -518,7 +336,7 @@ Answer compare(const ApiSources& sources, RegradedRuns& regraded, const Request&
     add_result(*what, json);
     for (const std::string& note : about_editions) json["notes"].push_back(note);
     follow_verdict(a.row, *what, query, json);
-    const auto added = add_items(sources, query, a, b, *what, json);
+    const auto added = add_compared_items(sources, query, a, b, *what, json);
     if (!added) return tl::make_unexpected(added.error());
   }
   json["a"] = side_json(query, a, what, kSideA);

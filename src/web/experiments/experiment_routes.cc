@@ -42,6 +42,7 @@ Json experiment_json(const pb::Experiment& experiment) {
   }
   return {{"id", experiment.id()},
           {"name", experiment.name()},
+          {"title", wire::experiment_title(experiment)},
           {"command", experiment.command()},
           {"owner", experiment.researcher()},
           {"varied", experiment.varied()},
@@ -174,6 +175,7 @@ Answer get_experiment(const ApiSources& sources, const Request& request, const s
   }
   pb::Experiment& experiment = found.front();
   Json json = experiment_json(experiment);
+  const std::set<std::string> chosen_names = wire::chosen_entry_names(experiment);
   json["is_complete"] = keep_readable_entries(experiment, kMaxShownExperimentRuns);
   json["rows"] = Json::array();
   ExperimentRuns runs(sources, caller, verdict);
@@ -186,6 +188,7 @@ Answer get_experiment(const ApiSources& sources, const Request& request, const s
     json["rows"].push_back({{"model", entry.model()},
                             {"variant", results::describe_variant(results::entry_variant(entry))},
                             {"name", entry.name()},
+                            {"is_renamed", chosen_names.contains(entry.name())},
                             {"runs", std::move(states)},
                             {"cells", Json::array()}});
   }

@@ -112,7 +112,8 @@ TEST_P(ExperimentPagesTest, TwoRunsHaveTheSummaryOfTheirExperimentAndOthersSeeNo
   EXPECT_THAT(own.at("verdicts").dump(), testing::HasSubstr("./lora is worse than ./base"));
   EXPECT_EQ(read(pair), own);
   add("Sam");
-  for (const Said& other : {get(whole, sign_in("Sam")), get(pair)}) {
+  EXPECT_EQ(get(pair).status, 404);
+  for (const Said& other : {get(whole, sign_in("Sam")), get(pair, sign_in("Sam"))}) {
     EXPECT_EQ(other.json().at("tasks"), own.at("tasks"));
     EXPECT_THAT(other.body, testing::Not(testing::ContainsRegex("lora|plan|work")));
   }

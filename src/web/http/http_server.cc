@@ -11,7 +11,6 @@
 #include <boost/asio/ssl.hpp>
 #include <boost/beast/core.hpp>
 #include <boost/beast/http.hpp>
-#include <boost/beast/ssl.hpp>
 #include <cerrno>
 #include <cstdio>
 #include <deque>
@@ -174,7 +173,8 @@ class HttpServer::Running {
 
  private:
   using Plain = beast::tcp_stream;
-  using Secure = beast::ssl_stream<beast::tcp_stream>;
+  // Not beast::ssl_stream, which in Boost 1.74 drops a body of over 16 KiB that follows a head.
+  using Secure = asio::ssl::stream<beast::tcp_stream>;
 
   using Share = Quota::Share;
 
@@ -324,16 +324,12 @@ class HttpServer::Running {
       end_unless_acknowledged_within(kPatience, socket.native_handle());
       std::string peer = plain_address(from.address().to_string());
       if (!open_.has_room_for(peer)) {
-        // Over TLS it would cost more than to answer.
-        if (!tls_ && turned_away_ < kMostTurnedAway) spawn(turn_away(std::move(socket)));
+        // The refusal is in plain text, because a handshake would cost more than an answer.
+        if (turned_away_ < kMostTurnedAway) spawn(turn_away(std::move(socket)));
         continue;
       }
       auto place = std::make_unique<Share>(open_, std::move(peer));
-      if (tls_) {
-        spawn(serve_over_tls(std::move(socket), tls_->context(), std::move(place)));
-      } else {
-        spawn(serve_plain(std::move(socket), std::move(place)));
-      }
+      spawn(serve_connection(std::move(socket), std::move(place)));
     }
   }
 
@@ -363,20 +359,26 @@ class HttpServer::Running {
     co_await take_leave(stream);
   }
 
-  asio::awaitable<void> serve_plain(tcp::socket socket, std::unique_ptr<Share> place) {
-    Plain stream(std::move(socket));
-    co_await serve(stream, *place);
-  }
-
-  // With the certificate that there was when it began.
-  asio::awaitable<void> serve_over_tls(tcp::socket socket, std::shared_ptr<TlsFiles::Context> tls,
-                                       std::unique_ptr<Share> place) {
-    Secure stream(std::move(socket), *tls);
-    socket_of(stream).expires_after(kPatience);
+  // One port serves both protocols, and the first bytes tell them apart.
+  asio::awaitable<void> serve_connection(tcp::socket socket, std::unique_ptr<Share> place) {
+    Plain plain(std::move(socket));
+    beast::flat_buffer received(kMostHeadBytes);
+    plain.expires_after(kPatience);
     error_code error;
-    co_await stream.async_handshake(asio::ssl::stream_base::server,
-                                    asio::redirect_error(asio::use_awaitable, error));
-    if (!error) co_await serve(stream, *place);
+    bool is_tls = false;
+    if (tls_) {
+      is_tls = co_await beast::async_detect_ssl(plain, received,
+                                                asio::redirect_error(asio::use_awaitable, error));
+    }
+    if (error) co_return;
+    if (!is_tls) co_return co_await serve(plain, received, *place);
+    const auto tls = tls_->context();  // The connection keeps the certificate that it began with.
+    Secure stream(std::move(plain), *tls);
+    const size_t used =
+        co_await stream.async_handshake(asio::ssl::stream_base::server, received.data(),
+                                        asio::redirect_error(asio::use_awaitable, error));
+    received.consume(used);
+    if (!error) co_await serve(stream, received, *place);
   }
 
   template <typename Stream>
@@ -385,8 +387,7 @@ class HttpServer::Running {
   }
 
   template <typename Stream>
-  asio::awaitable<void> serve(Stream& stream, const Share& place) {
-    beast::flat_buffer received(kMostHeadBytes);
+  asio::awaitable<void> serve(Stream& stream, beast::flat_buffer& received, const Share& place) {
     bool goes_on = true;
     while (goes_on) {
       Parser parser;
@@ -453,7 +454,10 @@ class HttpServer::Running {
     if (auto target = parse_target(text)) {
       Request request = to_request(parser, std::move(*target));
       request.peer = peer;
-      request.is_over_tls = tls_ != nullptr;
+      request.is_over_tls = std::is_same_v<Stream, Secure>;
+      error_code gone;
+      const auto own_end = socket_of(stream).socket().local_endpoint(gone);
+      request.is_from_own_machine = plain_address(own_end.address().to_string()) == peer;
       request.id = next_id();
       client = client_of(request, proxies_).address;
       reply = co_await answer(request, client, takes_pieces);

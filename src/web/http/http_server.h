@@ -56,7 +56,7 @@ class HttpServer {
 
   struct Options {
     Address address;                        // Port 0: any that is free.
-    std::unique_ptr<TlsFiles> tls;          // Null: in plain text.
+    std::unique_ptr<TlsFiles> tls;          // Null: only in plain text. Else both.
     std::vector<std::string> proxies = {};  // client_of() believes them, Quota spares them.
   };
   // kUnavailable when the port is in use.

@@ -24,7 +24,9 @@ class HttpsTest : public testing::Test {
         {.address = {"127.0.0.1", 0}, .tls = *std::move(tls)},
         {.answer =
              [](const Request& request) {
-               const std::string said = request.is_over_tls ? "over TLS" : "in plain text";
+               std::string said = request.is_over_tls ? "over TLS" : "in plain text";
+               if (!request.target.segments.empty())
+                 said.insert(0, std::stoul(request.target.segments[0]), 'x');
                return Reply{.type = "text/plain", .body = std::make_shared<std::string>(said)};
              },
          .refuse = [](int status, const std::string&,
@@ -64,15 +66,26 @@ TEST_F(HttpsTest, AnswersOverTls) {
   }
 }
 
+TEST_F(HttpsTest, ABodyOfSeveralRecordsArrivesWhole) {
+  for (const size_t bytes : {size_t{16'000}, size_t{17'000}, size_t{3'000'000}}) {
+    const Visitor visitor(server_->port());
+    const std::string request =
+        "GET /" + std::to_string(bytes) + " HTTP/1.1\r\nConnection: close\r\n\r\n";
+    EXPECT_TRUE(ask_over_tls(visitor, TLS1_3_VERSION, request)
+                    .ends_with("\r\n\r\n" + std::string(bytes, 'x') + "over TLS"))
+        << bytes;
+  }
+}
+
 TEST_F(HttpsTest, DoesNotSpeakWhatIsBroken) {
   const Visitor visitor(server_->port());
   EXPECT_THAT(ask_over_tls(visitor, TLS1_1_VERSION, "GET / HTTP/1.1\r\n\r\n"), IsEmpty());
 }
 
-TEST_F(HttpsTest, EndsALineInPlainText) {
+TEST_F(HttpsTest, ServesPlainHttpOnTheSamePort) {
   const Visitor visitor(server_->port());
   visitor.say("GET / HTTP/1.1\r\nConnection: close\r\n\r\n");
-  EXPECT_THAT(visitor.hear(), Not(EndsWith("in plain text")));
+  EXPECT_THAT(visitor.hear(), EndsWith("in plain text"));
 }
 
 }  // namespace

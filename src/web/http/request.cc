@@ -75,6 +75,7 @@ Result<Target> parse_target(std::string_view text) {
   }
   const size_t question = std::min(text.find('?'), text.size());
   Target target;
+  target.text = text;
   MUSTER_TRY_STATUS(split(text.substr(1, question - 1), '/', [&](std::string_view piece) -> Status {
     MUSTER_TRY(auto segment, decoded(piece, '+'));
     target.segments.push_back(std::move(segment));

@@ -16,8 +16,6 @@
 namespace muster::web {
 namespace {
 
-bool continues_a_character(char byte) { return (byte & 0xC0) == 0x80; }
-
 // The length of the beginning that all contexts share, up to a space or a line break.
 size_t shared_bytes(const wire::PackedRequests& requests) {
   const std::string& first = requests[0].context();
@@ -82,15 +80,6 @@ eval::Item item_to_show(const pb::PageItem& stored) {
   return item;
 }
 
-// The beginning of the question, or the end of a prompt.
-std::string headline_of(const eval::ItemQuestion& question) {
-  constexpr size_t kTailBytes = 100;
-  const std::string text = question.shown();
-  size_t from = question.shows_prompt() ? text.size() - std::min(text.size(), kTailBytes) : 0;
-  while (from > 0 && from < text.size() && continues_a_character(text[from])) ++from;
-  return in_a_line((from > 0 ? "…" : "") + text.substr(from), Question::kMostBegin);
-}
-
 }  // namespace
 
 std::string in_a_line(std::string text, size_t most) {
@@ -114,7 +103,6 @@ Question question_of(const pb::PageItem& item, int64_t shots) {
   const eval::ItemQuestion asked = eval::question_of(question.item, {shots});
   for (const std::string& choice : asked.scored_choices())
     question.options.push_back(in_a_line(choice, Question::kMostOption));
-  question.begins = headline_of(asked);
   question.whole_begins = in_a_line(std::string(asked.predicted_text()), Question::kMostBegin);
   return question;
 }

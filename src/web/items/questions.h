@@ -33,8 +33,7 @@ struct Question {
   std::string doc;                   // JSON. Empty for a rebuilt item.
   size_t examples = 0;               // Bytes at the prompt's beginning that are examples.
   std::string subject;               // Empty: none.
-  std::string begins;                // How the question begins, in a line of kMostBegin bytes.
-  std::string whole_begins;          // The same of eval::ItemQuestion::predicted_text().
+  std::string whole_begins;          // How eval::ItemQuestion::predicted_text() begins, in a line.
   std::optional<Digest> digest;      // Of its requests. Known only for a rebuilt item.
 
   // `kind` is kGenerate.

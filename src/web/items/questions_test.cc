@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "eval/questions/asked_items_for_test.h"
+#include "results/listed_question.h"
 
 namespace muster::web {
 namespace {
@@ -17,7 +18,7 @@ TEST(QuestionReaders, APageListsTheQuestion) {
     request.set_kind(pb::REQUEST_KIND_GENERATE);
     request.set_context(item.requests[0].context);
     const Question question = question_of(stored, 1);
-    EXPECT_EQ(question.begins, asked.question) << asked.doc;
+    EXPECT_EQ(results::ListedQuestion(question.item, {}).text(), asked.question) << asked.doc;
     EXPECT_EQ(question.prompt.substr(question.examples), asked.prompt) << asked.doc;
   }
 }

@@ -13,9 +13,10 @@
 namespace muster::web {
 
 // `run` is done, and has the grading that is shown. There are no columns if the task has no parts.
-// Errors are those of Archive.
-Result<results::TaskColumns> read_stored_parts(io::Archive& archive, const pb::JobRow& run,
-                                               const std::string& task, wire::Lead lead);
+// The user's columns in `names` come first. Errors are those of Archive and TaskColumnReader.
+Result<results::TaskColumns> read_stored_parts(io::Archive& archive, const results::RunItems& run,
+                                               const std::string& task, wire::Lead lead,
+                                               const std::vector<std::string>& names = {});
 
 // As results::read_model_columns(), for tasks of any size. A task that `may_read` refuses gets an
 // obstacle in place of its parts.

@@ -159,6 +159,15 @@ Result<std::vector<std::string>> read_column_names(io::Archive& archive, const p
   return names;
 }
 
+Result<results::TaskQuestions> read_first_questions(io::Archive& archive, const pb::JobRow& run,
+                                                    const pb::TaskResult& task, size_t items) {
+  size_t budget = kMaxComparedBytes;
+  MUSTER_TRY(const eval::TaskData data,
+             read_stored_task(archive, run, task.task(),
+                              std::min(items, static_cast<size_t>(task.items())), budget));
+  return results::read_questions(data, task, run.request().prompt_template());
+}
+
 results::CompareSources compare_sources(
     io::Archive& archive, const std::string& shown,
     const std::function<bool(const pb::TaskResult&)>& may_read) {

@@ -30,6 +30,11 @@ Result<ColumnValues> read_column_values(io::Archive& archive, const pb::JobRow& 
 Result<std::vector<std::string>> read_column_names(io::Archive& archive, const pb::JobRow& run,
                                                    const pb::TaskResult& task);
 
+// The questions of the task's first `items`. Errors are those of Archive. kUnsupported: they are
+// too large.
+Result<results::TaskQuestions> read_first_questions(io::Archive& archive, const pb::JobRow& run,
+                                                    const pb::TaskResult& task, size_t items);
+
 // What one comparison may read beyond the marks: items' values, and the first documents of the
 // longer run. Both are limited, so that a request stays short. The task `shown` has limits of its
 // own, so that the others cannot use them up. `archive` outlives the result.

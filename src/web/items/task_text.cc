@@ -175,6 +175,19 @@ Result<std::optional<Question>> TaskText::read_question(size_t number) {
   return question_of(page_.items(static_cast<int>(index)), outline_.shots);
 }
 
+Result<results::QuestionFrame> TaskText::frame() {
+  if (frame_) return *frame_;
+  std::vector<eval::Item> first;
+  const size_t listed_before = listed_bytes_;
+  for (size_t i = 0; i < results::QuestionFrame::kSampledDocuments && !has_read_enough(); ++i) {
+    MUSTER_TRY(const auto question, at(i * static_cast<size_t>(outline_.samples)));
+    if (question == nullptr) break;
+    first.push_back(question->item);
+  }
+  listed_bytes_ = listed_before;
+  return frame_.emplace(results::question_frame(first));
+}
+
 Result<std::shared_ptr<const Question>> TaskText::at(size_t number) {
   std::shared_ptr<const Question> none;
   if (status_ != TextStatus::kShown) return none;

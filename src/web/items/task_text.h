@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "io/database/jobs/archive.h"
+#include "results/listed_question.h"
 #include "web/items/questions.h"
 #include "web/items/task_outline.h"
 #include "wire/pages/appended_items.h"
@@ -43,6 +44,8 @@ class TaskText {
   [[nodiscard]] TextStatus status() const { return status_; }
   // Null unless the status is kShown. Errors are those of Archive.
   Result<std::shared_ptr<const Question>> at(size_t number);
+  // That of the task's questions. It reads the first few once. Errors are those of Archive.
+  Result<results::QuestionFrame> frame();
   // The index of the page that holds an item; 0 if there are no pages. The items of an open run
   // count as full pages.
   [[nodiscard]] size_t page_of(size_t number) const;
@@ -80,6 +83,7 @@ class TaskText {
   std::optional<wire::AppendedReader> appended_;  // Of an open run, in place of the pages.
   std::shared_ptr<size_t> bytes_read_ = std::make_shared<size_t>(0);  // Shared with `appended_`.
   size_t listed_bytes_ = 0;
+  std::optional<results::QuestionFrame> frame_;
 };
 
 }  // namespace muster::web

@@ -32,6 +32,11 @@ void add_grading_metric(const pb::TaskResult& task, Json& json) {
 
 }  // namespace
 
+void add_credit(double score, bool is_share, Json& answer) {
+  const std::string text = results::credit_text(score, is_share);
+  if (!text.empty()) answer.update({{"credit", score}, {"credit_text", text}});
+}
+
 Json misses_json(const pb::TaskResult& task) {
   Json json{{"right", wire::count_of(pb::MISS_NONE, task)}};
   for (const pb::Miss miss : wire::kMisses)

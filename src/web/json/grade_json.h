@@ -27,4 +27,7 @@ Json compared_text_json(const ItemView& item);
 // text is preferred. Null if no text that is shown has it.
 Json match_json(const ItemView& item, const std::string& phrase);
 
+// Adds `credit` and `credit_text`, unless the score reads as right or wrong.
+void add_credit(double score, bool is_share, Json& answer);
+
 }  // namespace muster::web

@@ -186,6 +186,12 @@ void add_turn(const ItemView& item, Json& json) {
   json["tool_result"] = in_a_line(last.at("content").get<std::string>(), Question::kMostOption);
 }
 
+std::string question_line(const ItemView& item) {
+  constexpr size_t kRoomForEllipses = 8;
+  return in_a_line(item.row.listed.within(Question::kMostBegin - kRoomForEllipses),
+                   Question::kMostBegin);
+}
+
 size_t choices_in(const ItemView& item) {
   if (item.result != nullptr) return static_cast<size_t>(item.result->responses_size());
   return item.question != nullptr ? item.question->choices.size() : 0;
@@ -290,8 +296,8 @@ Json gold_label(const ItemView& item) {
 
 Json question_lines_json(const ItemView& item) {
   if (!item.question) return {{"question", ""}};
-  if (item.question->whole_begins.empty()) return {{"question", item.question->begins}};
-  return {{"question", item.question->whole_begins}, {"question_text", item.question->begins}};
+  if (item.question->whole_begins.empty()) return {{"question", question_line(item)}};
+  return {{"question", item.question->whole_begins}, {"question_text", question_line(item)}};
 }
 
 Json vote_count_json(const ItemView& item) {
@@ -380,7 +386,7 @@ Json settled_item_json(const ItemView& item) {
   }
   const auto chosen = chosen_of(item);
   return {{"number", item.number},
-          {"question", item.question->begins},
+          {"question", question_line(item)},
           {"choices", std::move(choices)},
           {"chosen", chosen ? Json(*chosen) : Json(nullptr)},
           {"gold", item.row.right_choices.front()},

@@ -474,6 +474,8 @@ Json job_detail_json(const JobNow& job, const std::vector<TaskItems>& items,
   const pb::JobRequest& request = shown.request();
   json["is_readable"] = false;
   if (row.is_published()) json["published"] = true;
+  if (row.has_published_scores()) json["scores_published"] = true;
+  if (wire::is_hidden_from_visitors(row)) json["hidden_from_visitors"] = true;
   json["run_settings"] = results::run_settings(request);
   if (request.has_fewshot_seed()) json["run_settings"]["fewshot_seed"] = request.fewshot_seed();
   if (request.has_sampling_seed()) json["run_settings"]["sampling_seed"] = request.sampling_seed();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/hex.h"
 #include "base/printable.h"
 #include "web/json/job_json.h"
 #include "wire/role_flag.h"
@@ -20,6 +21,8 @@ char letter(MachineState state) {
       return 'q';
     case MachineState::kCoordinating:
       return 'o';
+    case MachineState::kPaused:
+      return 'p';
     case MachineState::kComputing:
       return 'c';
     case MachineState::kStoring:
@@ -37,11 +40,13 @@ bool is_here(const MachineNow& machine) {
 
 Json machine_counts(const PoolNow& now) {
   std::map<MachineState, int64_t> of;
-  int64_t here = 0, leaving = 0;
+  int64_t here = 0, leaving = 0, paused_coordinators = 0;
   for (const auto& [id, machine] : now.machines) {
     ++of[machine.state];
     here += is_here(machine) ? 1 : 0;
     leaving += machine.machine.leaving() ? 1 : 0;
+    paused_coordinators +=
+        machine.state == MachineState::kCoordinating && machine.machine.paused() ? 1 : 0;
   }
   return {{"connected", here},
           {"computing", of[MachineState::kComputing]},
@@ -49,19 +54,28 @@ Json machine_counts(const PoolNow& now) {
           {"idle", of[MachineState::kIdle]},
           {"coordinating", of[MachineState::kCoordinating]},
           {"quarantined", of[MachineState::kQuarantined]},
+          {"paused", of[MachineState::kPaused]},
+          {"paused_coordinators", paused_coordinators},
           {"away", of[MachineState::kAway]},
+          {"removed", of[MachineState::kRemoved]},
           {"leaving", leaving}};
 }
 
+// The pool's pages omit private jobs even for their owners, because their events are shared.
+bool is_on_pool_pages(const wire::JobViewer& viewer, const pb::JobRow& job) {
+  return wire::may_see({.name = "", .is_visitor = viewer.is_visitor}, job);
+}
+
 // Of what goes on the last look says more than the database, unless it had no room for all.
-Json job_counts(const PoolNow& now) {
+Json job_counts(const PoolNow& now, const wire::JobViewer& viewer) {
+  const RunCounts& counts = viewer.is_visitor ? now.runs_for_visitors : now.runs;
   const auto of = [&](const char* state) {
-    const auto runs = now.runs.find(state);
-    return runs == now.runs.end() ? 0 : runs->second;
+    const auto runs = counts.find(state);
+    return runs == counts.end() ? 0 : runs->second;
   };
   int64_t waiting = 0, live = 0;
   for (const auto& [id, job] : now.jobs) {
-    if (!wire::may_see({}, job.row)) continue;
+    if (!is_on_pool_pages(viewer, job.row)) continue;
     ++live;
     waiting += job_state(job.row) == "waiting" ? 1 : 0;
   }
@@ -98,10 +112,10 @@ Json versions_json(const PoolNow& now) {
 }
 
 // What the pool's page and its events both say.
-Json numbers_json(const PoolNow& now) {
+Json numbers_json(const PoolNow& now, const wire::JobViewer& viewer) {
   return {{"at_ms", now.at_ms},
           {"machines", machine_counts(now)},
-          {"jobs", job_counts(now)},
+          {"jobs", job_counts(now, viewer)},
           {"storage", storage_json(now)},
           {"items_per_s", now.items_per_s},
           {"left_out", now.left_out}};
@@ -116,17 +130,37 @@ const char* stores(const PoolNow& now, const std::string& machine) {
   return has(now.view.joiners()) ? "joining" : "no";
 }
 
-Json job_of(const PoolNow& now, const pb::Machine& machine) {
+Json job_of(const PoolNow& now, const pb::Machine& machine, const wire::JobViewer& viewer) {
   const auto job = now.jobs.find(machine.job());
-  const bool is_public = job != now.jobs.end() && wire::may_see({}, job->second.row);
+  const bool is_public = job != now.jobs.end() && is_on_pool_pages(viewer, job->second.row);
   return is_public ? job_ref_json(job->second.row) : Json(nullptr);
 }
 
-const std::string& public_state(const pb::Machine& machine) {
-  return machine.has_redaction() ? machine.redaction().state() : machine.state();
+// The server's sentence without the ids of the running jobs that the viewer may not see.
+std::string without_hidden_jobs(const PoolNow& now, const wire::JobViewer& viewer,
+                                std::string text) {
+  constexpr size_t kShortIdDigits = 8;
+  for (size_t at = 0; viewer.is_visitor && at + kShortIdDigits <= text.size(); ++at) {
+    const std::string word = text.substr(at, kShortIdDigits);
+    const auto job = is_hex(word, word.size()) ? now.jobs.lower_bound(word) : now.jobs.end();
+    if (job != now.jobs.end() && job->first.starts_with(word) &&
+        !is_on_pool_pages(viewer, job->second.row))
+      text.replace(at, word.size(), "(hidden)");
+  }
+  return text;
 }
-const std::string& public_reason(const pb::Machine& machine) {
-  return machine.has_redaction() ? machine.redaction().reason() : machine.reason();
+
+std::string public_state(const PoolNow& now, const pb::Machine& machine,
+                         const wire::JobViewer& viewer) {
+  return without_hidden_jobs(
+      now, viewer, machine.has_redaction() ? machine.redaction().state() : machine.state());
+}
+std::string public_reason(const PoolNow& now, const pb::Machine& machine,
+                          const wire::JobViewer& viewer) {
+  // The server describes the latest vote against the machine, with the name of its task.
+  if (viewer.is_visitor && machine.quarantined() && !machine.charges().empty()) return "outvoted";
+  return without_hidden_jobs(
+      now, viewer, machine.has_redaction() ? machine.redaction().reason() : machine.reason());
 }
 
 Json or_null(int64_t number) { return number > 0 ? Json(number) : Json(nullptr); }
@@ -148,6 +182,8 @@ std::string_view to_word(MachineState state) {
       return "quarantined";
     case MachineState::kCoordinating:
       return "coordinating";
+    case MachineState::kPaused:
+      return "paused";
     case MachineState::kComputing:
       return "computing";
     case MachineState::kStoring:
@@ -157,15 +193,15 @@ std::string_view to_word(MachineState state) {
   }
 }
 
-Json pool_event(const PoolNow& now) {
-  Json json = numbers_json(now);
+Json pool_event(const PoolNow& now, const wire::JobViewer& viewer) {
+  Json json = numbers_json(now, viewer);
   json["latest_rate"] = now.rates.empty() ? 0 : now.rates.back();
   return json;
 }
 
-Json pool_json(const PoolNow& now) {
+Json pool_json(const PoolNow& now, const wire::JobViewer& viewer) {
   Json json{{"id", now.pool}, {"version", now.version}};
-  json.update(numbers_json(now));
+  json.update(numbers_json(now, viewer));
   json["rates"] = {
       {"until_ms", now.at_ms}, {"every_ms", PoolNow::kRateEveryMs}, {"items_per_s", now.rates}};
   json["versions"] = versions_json(now);
@@ -194,17 +230,17 @@ Json pool_map_json(const PoolNow& now, const std::string& event) {
   return {{"first", first}, {"states", states}, {"ids", std::move(ids)}, {"event", event}};
 }
 
-Json machine_json(const PoolNow& now, const MachineNow& known) {
+Json machine_json(const PoolNow& now, const MachineNow& known, const wire::JobViewer& viewer) {
   const pb::Machine& machine = known.machine;
   Json json{{"machine", machine.machine()},
             {"number", known.number},
             {"state", to_word(known.state)},
             {"leaving", machine.leaving()},
             {"paused", machine.paused()},
-            {"says", public_state(machine)},
-            {"reason", public_reason(machine)},
+            {"says", public_state(now, machine, viewer)},
+            {"reason", public_reason(now, machine, viewer)},
             {"since_ms", or_null(known.since_ms)},
-            {"job", job_of(now, machine)},
+            {"job", job_of(now, machine, viewer)},
             {"role", or_null(machine.role_flag())},
             {"stores", stores(now, machine.machine())},
             {"cores", or_null(machine.hardware().cores())},
@@ -231,12 +267,17 @@ Json machine_json(const PoolNow& now, const MachineNow& known) {
 }
 
 // since_ms: in this state.
-Json machine_event(const PoolNow& now, const MachineNow& known) {
-  Json json{{"machine", known.machine.machine()},     {"number", known.number},
-            {"state", to_word(known.state)},          {"leaving", known.machine.leaving()},
-            {"since_ms", or_null(known.since_ms)},    {"says", public_state(known.machine)},
-            {"reason", public_reason(known.machine)}, {"job", job_of(now, known.machine)},
-            {"joined", known.first_ms == now.at_ms},  {"paused", known.machine.paused()}};
+Json machine_event(const PoolNow& now, const MachineNow& known, const wire::JobViewer& viewer) {
+  Json json{{"machine", known.machine.machine()},
+            {"number", known.number},
+            {"state", to_word(known.state)},
+            {"leaving", known.machine.leaving()},
+            {"since_ms", or_null(known.since_ms)},
+            {"says", public_state(now, known.machine, viewer)},
+            {"reason", public_reason(now, known.machine, viewer)},
+            {"job", job_of(now, known.machine, viewer)},
+            {"joined", known.first_ms == now.at_ms},
+            {"paused", known.machine.paused()}};
   if (known.machine.paused_until_ms() > 0)
     json["paused_until_ms"] = known.machine.paused_until_ms();
   return json;

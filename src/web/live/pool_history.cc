@@ -15,6 +15,7 @@ MachineState state_of(const pb::Machine& machine, bool stores) {
   if (machine.state() == "away") return MachineState::kAway;
   if (machine.quarantined()) return MachineState::kQuarantined;
   if (machine.role_flag() == pb::ROLE_FLAG_COORDINATOR) return MachineState::kCoordinating;
+  if (machine.paused()) return MachineState::kPaused;
   if (!machine.job().empty()) return MachineState::kComputing;
   return stores ? MachineState::kStoring : MachineState::kIdle;
 }

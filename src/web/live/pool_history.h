@@ -30,7 +30,10 @@ class PoolHistory {
   // `now_ms`: Unix time; one before the last is taken for the last.
   Changes note(int64_t now_ms, const pb::PoolStatus& status);
   // What the database has, which is slower than the server.
-  void note_runs(std::map<std::string, int64_t> runs) { now_.runs = std::move(runs); }
+  void note_runs(RunCounts runs, RunCounts for_visitors) {
+    now_.runs = std::move(runs);
+    now_.runs_for_visitors = std::move(for_visitors);
+  }
   // How a run ended that was named as over: with the items since the look before.
   void note_end(const pb::JobRow& row);
 

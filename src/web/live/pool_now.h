@@ -16,6 +16,7 @@ enum class MachineState {
   kAway,
   kQuarantined,
   kCoordinating,
+  kPaused,  // A worker that would take work otherwise. A paused coordinator is kCoordinating.
   kComputing,
   kStoring,
   kIdle
@@ -36,6 +37,8 @@ struct JobNow {
   int64_t machines = 0;  // Lent to it.
 };
 
+using RunCounts = std::map<std::string, int64_t>;  // By state.
+
 // How a pool is, as far as one may look at it from outside.
 struct PoolNow {
   static constexpr int64_t kRateMs = 60'000;
@@ -53,7 +56,7 @@ struct PoolNow {
   int64_t left_out = 0;
   std::map<std::string, MachineNow> machines;  // By id.
   std::map<std::string, JobNow> jobs;          // By id.
-  std::map<std::string, int64_t> runs;         // By state, as the database has them.
+  RunCounts runs, runs_for_visitors;           // As the database has them.
   double items_per_s = 0;                      // Mean of the last kRateMs.
   std::vector<double> rates;  // Means of kRateEveryMs, the latest last; of kRatesMs at most.
 

@@ -13,9 +13,16 @@ std::string topic_of_owner(const std::string& topic, const std::string& name) {
 
 }  // namespace
 
+std::vector<std::string> topics_of_audience(std::vector<std::string> topics,
+                                            const wire::JobViewer& audience) {
+  for (std::string& topic : topics) topic += audience.is_visitor ? "\nvisitors" : "\nmembers";
+  return topics;
+}
+
 std::vector<std::string> topics_to_publish(const std::vector<std::string>& topics,
                                            const pb::JobRow& job) {
-  if (wire::may_see({}, job)) return topics;
+  if (wire::may_see(wire::JobViewer::visitor(), job)) return topics;
+  if (wire::may_see({}, job)) return topics_of_audience(topics, {});
   std::vector<std::string> restricted;
   for (const std::string& topic : topics) {
     restricted.push_back(topic_of_operators(topic));
@@ -27,6 +34,7 @@ std::vector<std::string> topics_to_publish(const std::vector<std::string>& topic
 std::set<std::string> topics_to_follow(const std::vector<std::string>& topics,
                                        const wire::JobViewer& viewer) {
   std::set<std::string> all(topics.begin(), topics.end());
+  for (std::string& topic : topics_of_audience(topics, viewer)) all.insert(std::move(topic));
   for (const std::string& topic : topics) {
     if (viewer.sees_all) all.insert(topic_of_operators(topic));
     if (!viewer.name.empty()) all.insert(topic_of_owner(topic, viewer.name));

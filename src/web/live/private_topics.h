@@ -6,9 +6,13 @@
 
 #include "wire/visibility.h"
 
-// The events of a private job are published under topics that no request can name: the usual topic,
-// a line break, and the audience. The website adds these to the streams of signed-in users.
+// Events that are not for everyone are published under topics that no request can name: the usual
+// topic, a line break, and the audience. The website adds these to a stream by who opens it.
 namespace muster::web {
+
+// The topics as only visitors get them, or only signed-in users.
+std::vector<std::string> topics_of_audience(std::vector<std::string> topics,
+                                            const wire::JobViewer& audience);
 
 // The topics under which an event of this job is published.
 std::vector<std::string> topics_to_publish(const std::vector<std::string>& topics,

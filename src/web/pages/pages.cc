@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/digest.h"
+#include "eval/text.h"
 #include "web/http/json_reply.h"
 #include "web/pages/tar.h"
 
@@ -104,13 +105,22 @@ std::string below_prefix(std::string page, std::string_view prefix) {
   return page;
 }
 
-Reply index_reply(const Request& request, std::string_view prefix) {
-  const std::string_view* page = find("index.html");
-  if (page != nullptr && prefix.empty()) return reply_with(request, "index.html", *page);
-  std::string text(page != nullptr ? *page : kNoPages);
-  if (!prefix.empty()) text = below_prefix(std::move(text), prefix);
+Reply html_reply(std::string text) {
   return {.type = "text/html; charset=utf-8",
           .body = std::make_shared<const std::string>(std::move(text))};
+}
+
+Reply index_reply(const Request& request, std::string_view prefix, Transport transport) {
+  const std::string_view* page = find("index.html");
+  const bool is_usual = transport == Transport::kPlain || transport == Transport::kTrustedTls;
+  if (page != nullptr && prefix.empty() && is_usual)
+    return reply_with(request, "index.html", *page);
+  std::string text(page != nullptr ? *page : kNoPages);
+  if (!prefix.empty()) text = below_prefix(std::move(text), prefix);
+  // The site must know this before its first request (site/src/lib/access/transport.ts).
+  if (!is_usual)
+    text = eval::replace_all(text, "</head>", R"(<meta name="own-certificate"></head>)");
+  return html_reply(std::move(text));
 }
 
 }  // namespace
@@ -120,7 +130,17 @@ std::string_view api_description() {
   return found == files().end() ? std::string_view("{}") : found->second;
 }
 
-Reply page_for(const Request& request, std::string_view prefix) {
+Reply refusal_page(int status, const std::string& sentence) {
+  Reply reply = html_reply(
+      R"(<!doctype html><html lang="en"><meta name="viewport" content="width=device-width">)"
+      R"(<meta name="color-scheme" content="light dark"><title>muster</title>)"
+      "<h1>This link does not open the viewer</h1><p>" +
+      sentence);
+  reply.status = status;
+  return reply;
+}
+
+Reply page_for(const Request& request, std::string_view prefix, Transport transport) {
   const auto& segments = request.target.segments;
   const std::string path = joined(segments);
   const std::string_view* file = path.empty() ? nullptr : find(path);
@@ -134,7 +154,7 @@ Reply page_for(const Request& request, std::string_view prefix) {
     }
     return reply;
   }
-  Reply reply = index_reply(request, prefix);
+  Reply reply = index_reply(request, prefix, transport);
   if (leads_somewhere(segments)) {
     set_tag(request, reply);
   } else {

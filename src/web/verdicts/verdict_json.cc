@@ -1,6 +1,5 @@
 #include "web/verdicts/verdict_json.h"
 
-#include <cmath>
 #include <string>
 #include <utility>
 
@@ -34,8 +33,7 @@ void set_chosen_verdict(const VerdictChoice& choice, const TaskOutline& task, co
   if (!choice.has_verdicts(task)) json["right"] = nullptr;
   if (item.result == nullptr || !choice.uses_scorer(task.result)) return;
   json["right"] = item.row.is_right ? Json(*item.row.is_right) : Json();
-  const double value = item.row.score.value_or(0);
-  if (value != 0 && value != 1 && std::isfinite(value)) json["credit"] = value;
+  if (item.row.score) add_credit(*item.row.score, item.row.is_share, json);
 }
 
 void count_by_verdict(const VerdictChoice& choice, const TaskOutline& task, Json& json) {

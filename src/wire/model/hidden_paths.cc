@@ -51,11 +51,6 @@ void hide_result_paths(const pb::JobRow& run, pb::JobResult& result) {
   hide_pin_paths(*result.mutable_model());
 }
 
-bool has_paths(const pb::ModelPin& model) {
-  return !model.path().empty() || !model.options().adapter().path().empty() ||
-         !model.options().tokenizer().path().empty();
-}
-
 }  // namespace
 
 bool may_see_paths(const JobViewer& viewer, const pb::JobRow& job) {
@@ -113,6 +108,7 @@ pb::JobRow row_for(const JobViewer& viewer, pb::JobRow job) {
   job.clear_history();
   if (sees_paths) return job;
   job.clear_unchecked();
+  job.set_researcher(shown_user_name(viewer, job.researcher()));
   const pb::ModelPin whole = job.model();
   hide_paths(job);
   if (whole.path().empty()) return job;

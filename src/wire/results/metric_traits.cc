@@ -1,9 +1,12 @@
 #include "wire/results/metric_traits.h"
 
+#include <fmt/format.h>
 #include <algorithm>
 
+#include "base/lower_case.h"
 #include "compat/results.h"
 #include "eval/scoring.h"
+#include "eval/text.h"
 
 namespace muster::wire {
 namespace {
@@ -14,6 +17,12 @@ const pb::Metric* main_among(std::string_view task, const Metrics& metrics) {
   }
   return nullptr;
 }
+
+// Results do not record a metric's range, and its value does not show it: a BLEU of 0.5 is out of
+// 100. These parts of a name denote a share.
+constexpr auto kShareWords =
+    std::to_array<std::string_view>({"_acc_", "_accuracy_", "_exact_match_", "_em_", "_f1_",
+                                     "_precision_", "_recall_", "_pass@", "_maj@", "_muster_"});
 
 }  // namespace
 
@@ -62,6 +71,27 @@ MetricName split_metric_name(std::string_view name) {
 
 bool is_unscored(const pb::TaskResult& task) {
   return task.metrics().empty() && task.output_type() == eval::to_string(eval::Output::kUnscored);
+}
+
+bool is_share_metric(const pb::TaskResult& task, const pb::Metric& metric) {
+  const std::string name = lower("_" + split_metric_name(metric.name()).metric + "_");
+  const auto is_in_name = [&](std::string_view word) {
+    return name.find(word) != std::string::npos;
+  };
+  if (std::ranges::any_of(kShareWords, is_in_name)) return true;
+  // Only a proportion has pass@K beside its avg@K.
+  const std::string pass = eval::replace_all(metric.name(), "avg@", "pass@");
+  return pass != metric.name() && find_metric(task.metrics(), pass) != nullptr;
+}
+
+bool is_share_score(const pb::TaskResult& task, const pb::Metric& metric) {
+  const pb::MetricTraits traits = traits_of(task.task(), metric);
+  return (traits.is_proportion() || is_share_metric(task, metric)) && !traits.lower_is_better() &&
+         !traits.direction_is_unknown() && metric.value() >= 0 && metric.value() <= 1;
+}
+
+std::string score_number(double value, bool is_share) {
+  return is_share ? fmt::format("{:.1f}", 100 * value) : fmt::format("{:.4g}", value);
 }
 
 }  // namespace muster::wire

@@ -35,4 +35,19 @@ MetricName split_metric_name(std::string_view name);
 // Whether the pool computes no metrics for the task, as for the lm-eval plugin's uploads.
 bool is_unscored(const pb::TaskResult& task);
 
+// Whether the metric's name says that it lies between 0 and 1. Some tasks scale such a metric to
+// 100, so also look at its values.
+bool is_share_metric(const pb::TaskResult& task, const pb::Metric& metric);
+
+// Whether the score lies between 0 and 1, and higher is better.
+bool is_share_score(const pb::TaskResult& task, const pb::Metric& metric);
+
+// A share in percent, as in "32.5", or another score with four significant digits.
+std::string score_number(double value, bool is_share);
+
+// The same with its unit: "32.5%".
+inline std::string score_text(double value, bool is_share) {
+  return score_number(value, is_share) + (is_share ? "%" : "");
+}
+
 }  // namespace muster::wire

@@ -142,10 +142,14 @@ ResultTable result_table(const pb::JobResult& result) {
   return table;
 }
 
-std::string to_words(const pb::Metric& metric) {
+std::string metric_words(const pb::Metric& metric) {
   const MetricName name = split_metric_name(metric.name());
   const std::string filter = name.filter == "none" ? "" : " (" + name.filter + ")";
-  return metric_label(name.metric) + filter + " " + fixed4(metric.value());
+  return metric_label(name.metric) + filter;
+}
+
+std::string to_words(const pb::Metric& metric) {
+  return metric_words(metric) + " " + fixed4(metric.value());
 }
 
 std::string incomplete_in_words(const pb::TaskResult& task, Lead lead) {

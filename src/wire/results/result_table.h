@@ -19,6 +19,8 @@ struct ResultTable {
 };
 ResultTable result_table(const pb::JobResult& result);
 
+// "acc_norm (raw)", or "exact_match (strict-match)".
+std::string metric_words(const pb::Metric& metric);
 // "acc_norm (raw) 0.2500", or "exact_match (strict-match) 0.1200".
 std::string to_words(const pb::Metric& metric);
 // "acc 0.5000 to 0.5040; incomplete, 1 of 250 items failed (CAUSE)", by the main metric.

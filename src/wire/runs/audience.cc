@@ -46,7 +46,7 @@ bool has_owner_texts(const pb::JobRow& run) {
 }
 
 bool may_have_restricted_texts(const pb::JobRow& run) {
-  return !route_of(run.request()).is_built_in();
+  return !route_of(run.request()).is_built_in() || is_lab_run(run);
 }
 
 TextAccess owner_access(const pb::JobRow& run) {
@@ -56,6 +56,9 @@ TextAccess owner_access(const pb::JobRow& run) {
 TextAccess text_access(const JobViewer& viewer, const pb::JobRow& run, const pb::PoolRow& pool) {
   if (viewer.sees_all) return TextAccess::kAll;
   if (has_owner_texts(run) && !is_owner(viewer, run)) return TextAccess::kNone;
+  if (viewer.is_visitor && is_lab_run(run) && !run.is_published() &&
+      !(viewer.has_link && viewer.has_link(run)))
+    return TextAccess::kNone;
   return is_gated_reader(viewer, pool) ? TextAccess::kAll : owner_access(run);
 }
 
@@ -74,7 +77,8 @@ void mark_readable_options(const JobViewer& viewer, pb::JobRow& run) {
     return option.is_private && !option.get(run.request()).is_null();
   };
   run.set_shows_private_options(
-      has_owner_texts(run) && text_access(viewer, run, {}) != TextAccess::kNone &&
+      (has_owner_texts(run) || run.has_published_scores()) &&
+      text_access(viewer, run, {}) != TextAccess::kNone &&
       (!run.request().prompt_template().empty() || std::ranges::any_of(kJobOptions, is_given)));
 }
 
@@ -95,17 +99,20 @@ void hide_private_options(const JobViewer& viewer, pb::JobRow& run) {
   if (!values.empty()) run.set_options_digest(std::string(sha256(values).view()));
 }
 
-Status check_publishable(const pb::JobRow& run) {
+Status check_publishable(const pb::JobRow& run, const pb::ChangeJob& change) {
+  if (!change.publish() && !change.publish_scores()) return {};
   const auto refuse = [&](const char* reason) {
     return fail(Code::kFailed, "job " + run.job() + " cannot be published, because " + reason);
   };
   if (run.request().is_private()) return refuse("it is private; submit it without --private");
+  if (change.publish_scores()) return {};
   if (has_gated_task(run.result()) || has_gated_task(run.partial()))
-    return refuse("it has gated data; submit its other tasks as a separate job");
+    return refuse("it has gated data; pass --scores, or submit its other tasks as a separate job");
   if (route_of(run.request()).is_upload()) {
     return refuse(
-        "its tasks were uploaded, and the pool cannot tell whether their data may be shown; "
-        "share the files of 'muster results --log_samples' instead");
+        "its tasks were uploaded, and the pool cannot tell whether their data may be shown; pass "
+        "--scores to publish its name and scores, or share the files of 'muster results "
+        "--log_samples'");
   }
   return {};
 }

@@ -59,7 +59,11 @@ void hide_private_options(const JobViewer& viewer, pb::JobRow& run);
 // What others see of a prompt template, such as "#033ad316". Hiding that again changes nothing.
 std::string hidden_prompt(const std::string& prompt);
 
-// kFailed: the run is private, is an upload, or has scores on gated data.
-Status check_publishable(const pb::JobRow& run);
+inline bool changes_publication(const pb::ChangeJob& change) {
+  return change.has_publish() || change.has_publish_scores();
+}
+
+// kFailed: the change publishes a private run, or the texts of an upload or of gated data.
+Status check_publishable(const pb::JobRow& run, const pb::ChangeJob& change);
 
 }  // namespace muster::wire

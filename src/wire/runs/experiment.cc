@@ -15,6 +15,7 @@
 #include "base/printable.h"
 #include "wire/runs/run_name.h"
 #include "wire/runs/submitters.h"
+#include "wire/short_id.h"
 
 namespace muster::wire {
 namespace {
@@ -219,6 +220,30 @@ std::vector<std::string> sweep_run_names(const std::string& name,
     }
   }
   return names;
+}
+
+std::set<std::string> chosen_entry_names(const pb::Experiment& experiment) {
+  std::vector<std::string> models;
+  std::set<std::string> names;
+  for (const pb::ExperimentEntry& entry : experiment.entries()) {
+    models.push_back(entry.model());
+    if (!entry.name().empty() && entry.variant().empty()) names.insert(entry.name());
+  }
+  if (names.empty()) return names;
+  for (const std::string& made : sweep_run_names(experiment.name(), models, 1)) names.erase(made);
+  names.erase(experiment.name());
+  return names;
+}
+
+std::string experiment_title(const pb::Experiment& experiment) {
+  if (!experiment.name().empty()) return experiment.name();
+  std::vector<std::string> jobs;
+  for (const pb::ExperimentEntry& entry : experiment.entries()) {
+    for (const pb::ExperimentRun& run : entry.runs()) {
+      if (is_present(run)) jobs.push_back(run.job());
+    }
+  }
+  return short_id(jobs.size() == 1 ? jobs.front() : experiment.id());
 }
 
 std::string name_without_part(const std::string& name) {

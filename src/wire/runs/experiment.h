@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -34,6 +35,12 @@ std::vector<std::string> sweep_run_names(const std::string& name,
 
 // "lr3/v1" for "lr3/v1/part-2". Other names stay as they are.
 std::string name_without_part(const std::string& name);
+
+// The names that the user gave to single entries, as opposed to those that the command made.
+std::set<std::string> chosen_entry_names(const pb::Experiment& experiment);
+
+// What lists call it: its name, or else the short id of its only run, or else its own short id.
+std::string experiment_title(const pb::Experiment& experiment);
 
 // Experiments for names that no command has recorded, such as those of older releases. `rows` are
 // one researcher's, and the first submitter of each has the name. Names with the same first segment

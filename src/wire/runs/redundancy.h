@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -11,6 +12,9 @@ namespace muster::wire {
 
 // Under --redundancy trusted, each machine's first answers are always checked.
 constexpr size_t kRequiredChecks = 5;
+
+// How long a job waits for further voters before it accepts fewer votes.
+constexpr uint32_t kDefaultQuorumWaitMs = 30'000;
 
 inline std::vector<std::string> redundancy_values() {
   return {"1", "2", "3", "4", "5", "auto", "trusted"};

@@ -37,7 +37,9 @@ int submitter_index(const JobViewer& viewer, const pb::JobRow& run) {
 }
 
 std::string run_name(const JobViewer& viewer, const pb::JobRow& run) {
-  const int index = run.submitters().empty() ? -1 : submitter_index(viewer, run);
+  if (run.submitters().empty()) return "";
+  int index = submitter_index(viewer, run);
+  if (index < 0 && run.has_published_scores()) index = index_of_submitter(run.researcher(), run);
   return index < 0 ? "" : run.submitters(index).name();
 }
 

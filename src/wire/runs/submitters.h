@@ -22,7 +22,8 @@ bool may_change(const JobViewer& viewer, const pb::JobRow& run);
 // submitters_of(), or -1. An operator who is no submitter gets the operators' entry, or the first.
 int submitter_index(const JobViewer& viewer, const pb::JobRow& run);
 
-// The run's name as this viewer sees it. Empty: it has none. Names are not public.
+// The run's name as this viewer sees it. Empty: it has none. Others get only the name that
+// was published with the run's scores.
 std::string run_name(const JobViewer& viewer, const pb::JobRow& run);
 
 // Leaves only the entry that submitter_index() selects, so a client finds its name in the first.

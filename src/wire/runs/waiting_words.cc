@@ -27,6 +27,7 @@ void hide_jobs_ahead(const JobViewer& viewer, pb::JobRow& run) {
   };
   auto& ahead = *run.mutable_queue()->mutable_ahead();
   ahead.erase(std::remove_if(ahead.begin(), ahead.end(), is_hidden), ahead.end());
+  for (pb::JobAhead& job : ahead) job.set_researcher(shown_user_name(viewer, job.researcher()));
 }
 
 std::string queue_words(const pb::JobRow& run) {

@@ -9,6 +9,8 @@
 // How long, and behind whom, a run waits. The server, the terminal and the website share these.
 namespace muster::wire {
 
+inline constexpr const char* kCoordinatorIsPaused = "the coordinator is paused";
+
 // "45 s", "12 min", "3 h" or "2 days".
 std::string time_span_text(int64_t span_ms);
 

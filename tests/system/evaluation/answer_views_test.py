@@ -21,10 +21,16 @@ class AnswerViews(PagesTest):
         whole = re.sub(r"[\0-\x1f]", " ", text).strip()
         self.assertTrue(line and whole.startswith(line.strip().rstrip(" .…")), (text, line))
 
+    def assert_abridges(self, text: str, line: str) -> None:
+        """An ellipsis stands for each part that a list leaves out."""
+        whole, parts = ("".join(one.split()) for one in (text, line))
+        self.assertGreater(len(parts), min(40, len(whole) - 1), line)
+        self.assertRegex(whole, "^" + ".*".join(map(re.escape, parts.split("…"))) + "$")
+
     def check_row(self, row: dict[str, Any], listed: dict[str, Any], pair: dict[str, Any]) -> None:
         self.assertEqual((pair["question_text"], pair["target_text"]), (row["question"], row["target_text"]))
         self.assertEqual(pair["response_text_a"], row["response_text"] or "")
-        self.assert_begins(row["question"], listed.get("question_text", listed["question"]))
+        self.assert_abridges(row["question"], listed.get("question_text", listed["question"]))
         self.assertEqual(listed["right"], row["correct"])
         if row["choice_texts"] is None:
             self.assertEqual((pair["target"], pair["response_a"]), (row["target_text"], row["response"] or ""))
@@ -81,6 +87,7 @@ class AnswerViews(PagesTest):
     def test_every_built_in_task_with_and_without_examples(self) -> None:
         self.start_pool([[]], env={"MUSTER_DATA_DIR": DATASETS})
         self.open_website()
+        self.read_as_member()
         listed = [json.loads(line) for line in self.muster("ls", "--json").stdout.splitlines()]
         # MMLU's subjects share one definition.
         tasks = [one["task"] for one in listed if not one.get("task", "mmlu_").startswith("mmlu_")]

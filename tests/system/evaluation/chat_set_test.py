@@ -67,6 +67,7 @@ class ChatSet(ChatPoolTest, PagesTest):
         self.assertRegex(second["table"], r"Token limit: 32768 .*\[/THINK\]")
 
         self.open_website()
+        self.read_as_member()
         (column,) = self.tell("/leaderboard?task=muster_aime24&by=main")["columns"]
         self.assertRegex(column["metric"], "^exact_match")
         board = self.tell("/leaderboard?task=muster_aime24")

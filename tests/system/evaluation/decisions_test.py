@@ -71,6 +71,7 @@ class Decisions(PoolTest):
         for folder, countries in (("a", list(CITIES)), ("b", ["Spain", "Peru", "France"])):
             done = self.muster("run", "--llm_name", NEOX, "--tasks", self.quiz(folder, countries), "--redundancy", "1")
             job, key = re.findall(r"jobs/(\w+)/1#key=(\w+)", done.stderr)[0]
+            self.succeed("publish", "--scores", job)
             runs.append(f"{job}.1")
             keys.append(key)
 

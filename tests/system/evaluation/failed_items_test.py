@@ -136,6 +136,7 @@ class FailedItems(FailingPool):
         caught = subprocess.check_output([sys.executable, "-c", CATCH, job], env=env, text=True, timeout=RUN_S)
         self.assertEqual(caught, "0.5 {}\n0.500 0.504\n")
         self.open_website()
+        self.read_as_member()
         self.sign_in()
         self.check_website(job, results)
 
@@ -155,6 +156,7 @@ class FailedItems(FailingPool):
     def test_early_scores_and_samples_survive_a_cancellation(self) -> None:
         self.start_pool([[], []])
         self.open_website()
+        self.read_as_member()
         self.assertEqual(self.muster("run", *self.job_flags(4, 2)).returncode, 0)
         self.engine.scores.close()  # The next job settles only the six items that it reuses.
         running = self.begin_run(*self.job_flags(4, 40), "--json")

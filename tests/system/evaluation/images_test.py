@@ -92,7 +92,7 @@ class Images(PagesTest):
         with self.assertRaises(urllib.error.HTTPError) as refused:
             name = hashlib.sha256(FILES[0]).hexdigest()
             urllib.request.urlopen(f"http://{self.address_of_pages}/api/v1/jobs/{job}/runs/1/images/{name}")
-        self.assertEqual(refused.exception.code, 403)
+        self.assertEqual(refused.exception.code, 404)
         eventually(lambda: not self.has_copy_of(FILES[1]), "the coordinator keeps the images of ended jobs")
 
     def has_copy_of(self, file):

@@ -122,6 +122,7 @@ class OwnColumns(ChatPoolTest, PagesTest):
             self.assertNotRegex(done.stdout + done.stderr, "quince|medlar")
         self.assertIn("muster_macro_f1", self.out("results", after, env=stranger))
         self.open_website()
+        self.read_as_member()
         run, pair = f"/jobs/{after}/runs/1", f"a={before}.1&b={after}.1"
         for path in ("/parts?task=fruit", "/items/fruit?cell=0"):
             self.assertEqual(self.ask("/api/v1" + run + path)[0], 403)

@@ -154,6 +154,8 @@ class Routes(ChatPoolTest, PagesTest):
 
     def check(self, route: str, *tasks: str) -> None:
         """`tasks` are the leaderboard's columns. The last two jobs are compared on the first of them."""
+        for job in self.jobs.values():  # The record has what visitors may see of an upload.
+            self.command(MUSTER, "publish", "--scores", job)
         self.open_website("--trusted_proxy", "127.0.0.1")  # A running website would rank a new result only later.
         reply, _ = self.request("/auth/sign-in", body=json.dumps({"login": USER, "password": PASSWORD}))
         self.cookie = reply.headers["Set-Cookie"].partition(";")[0]

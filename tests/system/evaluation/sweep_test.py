@@ -81,6 +81,7 @@ class Sweep(HubPoolTest, PagesTest):
         self.assert_fails(self.muster("compare", "checkpoint-500", late), 2, "fits 2 models", "b/checkpoint-500")
 
         self.open_website()
+        self.read_as_member()
         model = self.tell(f"/jobs/{last['job']}")["model"]
         self.assertEqual(model["label"], f"./checkpoint-1000 (folder {model['commit'][:8]})")
         (series,) = self.tell(f"/models/dir/{model['commit']}/sweeps?job={last['job']}")["items"]
@@ -104,6 +105,7 @@ class Sweep(HubPoolTest, PagesTest):
         link = r"https://pool.example(/models/dir/\w+)\?sweep=(\w+)&experiment=\w{16}#steps"
         path, series = re.search(link, done.stderr).groups()
         self.open_website()
+        self.read_as_member()
         self.assertEqual([one["id"] for one in self.tell(f"{path}/sweeps")["items"]], [series])
 
     def test_revisions_under_a_job_limit_with_detach_and_ctrl_c(self):

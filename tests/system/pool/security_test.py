@@ -214,7 +214,7 @@ class TokensOfAnOperator(PoolTest):
         self.lend(token, state=state).wait_for("connected to")
         self.assert_fails(self.muster("status", env=self.by(token)), 77, "spent")
         self.assertEqual(self.rows()[token["token"]]["state"], "spent")
-        self.assertNotIn(token["token"], self.muster("token", "ls").stdout)
+        self.assertIn(token["token"], self.muster("token", "ls").stdout, "its machine still has access")
 
     def test_one_that_has_expired_lets_nobody_in(self):
         token = self.make("worker", "--ttl", "1s")
@@ -272,7 +272,7 @@ class TokensOfAnOperator(PoolTest):
         job = eventually(lambda: self.jobs(env=self.by(bob)), "no job")[0]
         self.assertEqual(job["researcher"], "alice")
         job = job["job"]
-        self.assert_fails(self.muster("cancel", job, env=self.by(bob)), 77, "alice")
+        self.assert_fails(self.muster("cancel", job, env=self.by(bob)), 77, "another user")
         for command in (["token", "create"], ["token", "ls"], ["token", "revoke", alice["token"]], ["pardon", "ab"],
                         ["machine", "remove", "ab"]):
             self.assert_fails(self.muster(*command, env=self.by(bob)), 77, "only an operator")

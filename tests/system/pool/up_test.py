@@ -84,6 +84,7 @@ class Up(UpTest):
         alone = self.muster("run", *JOB, "--name", "alone")
         self.assertEqual(alone.returncode, 0, alone.stderr)
         self.assertNotIn("too few machines", self.muster("why", "alone").stdout)
+        self.succeed("publish", "--scores", "alone")
 
         waiting = self.begin_run(*JOB, "--quorum_wait", "600")
         waiting.wait_for("waiting up to 600 s for another machine to cross-check; --redundancy 1")

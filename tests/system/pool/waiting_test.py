@@ -10,6 +10,7 @@ import struct
 import subprocess
 import termios
 import unittest
+import urllib.error
 import urllib.request
 from pathlib import Path
 from typing import Any
@@ -86,10 +87,11 @@ class Waiting(unittest.TestCase):
         lines = self.on_terminal("jobs")
         self.assertLessEqual(max(map(len, lines)), 100, lines)
         self.assertIn(f"{job[:8]}: no machine is free", "\n".join(lines))
-        eventually(lambda: json.loads(self.api(f"/jobs/{job}")).get("queue_place") == 1, "the page has no place")
+        eventually(lambda: json.loads(self.api(f"/jobs/{job}", key=key)).get("queue_place") == 1, "it has no place")
         engine.scores.open()
         self.assertEqual((first.end()[0], second.end()[0]), (0, 0))
 
+        pool.ask("publish", "--scores", job)
         item = f"/jobs/{job}/runs/1/items/sam/0"
         self.assertNotIn("The secret", self.api(item))
         self.assertIn("The secret of sam", self.api(item, key=key))
@@ -122,13 +124,13 @@ class Waiting(unittest.TestCase):
         first.wait_for("provisional score of tinyMMLU")
         second, script = begin("eve"), begin("sam", "--json")
         eventually(lambda: json.loads(self.api(f"/jobs/{job}", key=key)).get("unchecked"), "the page has no score")
-        for other in ("", link_of(second)[1]):
-            self.assertNotIn("unchecked", json.loads(self.api(f"/jobs/{job}", key=other)))
+        self.assertNotIn("unchecked", json.loads(self.api(f"/jobs/{job}", key=link_of(second)[1])))
+        self.assertRaises(urllib.error.HTTPError, self.api, f"/jobs/{job}")
         checker.scores.open()
         self.assertEqual([run.end()[0] for run in (first, second, script)], [0, 0, 0])
         self.assertFalse(second.count("provisional score of"), second.lines)
-        self.assertEqual(json.loads(script.printed[0])["page"], f"http://{self.listen}/jobs/{job}/1")
-        self.assertTrue(first.lines[-1].endswith(f"/jobs/{job}/1"), first.lines)
+        self.assertRegex(json.loads(script.printed[0])["page"], f"^http://{self.listen}/jobs/{job}/1#key=(?!{key})")
+        self.assertTrue(first.lines[-1].endswith(f"/jobs/{job}/1#key={key}"), "a checkpoint's page needs its key")
 
     def test_results_and_jobs_show_each_variant_its_provisional_score_only_to_its_researcher(self) -> None:
         pool = self.pool
@@ -187,6 +189,7 @@ class Waiting(unittest.TestCase):
         self.assertIn("the server was down for", pool.muster("why", job).stdout)
         status = pool.muster("status").stdout
         self.assertIn("the server ended unexpectedly", status)
+        pool.ask("publish", "--scores", job)
         self.open_website()
         detail = json.loads(self.api(f"/jobs/{job}"))
         timeline = detail["timeline"]

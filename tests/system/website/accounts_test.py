@@ -250,6 +250,28 @@ class Accounts:
         acts = [act["action"] for act in ops.ask("GET", "/operator/audit")[2]["items"]]
         self.assertLessEqual({"user.create", "sign-in", "token.create", "delete", "user.change"}, set(acts))
 
+    def test_disabling_suspends_tokens_and_logins_until_enabling(self):
+        ops, bob = self.signed_in("Ops", "operator"), self.signed_in("Bob")
+        api = {"MUSTER_TOKEN": bob.ask("POST", "/me/tokens", {"name": "ci", "days": None})[2]["secret"]}
+        made = ops.ask("POST", "/operator/tokens", {"role": "researcher", "owner": "Bob", "uses": 1, "hours": 1, "name": "laptop"})[2]
+        login = {"MUSTER_TOKEN": "", "XDG_CONFIG_HOME": self.path("laptop"), "XDG_STATE_HOME": self.path("laptop")}
+        self.assert_fails(self.muster("login", env=login | {"MUSTER_TOKEN": made["secret"]}), 0)
+        user = next(one["id"] for one in ops.ask("GET", "/operator/users")[2]["items"] if one["name"] == "Bob")
+
+        def assert_access(is_given):
+            for env in (api, login):
+                self.assert_fails(self.muster("jobs", env=env), *((0,) if is_given else (77, "account is disabled")))
+            self.assertEqual(self.browser().status("GET", "/me/machines", Authorization="Bearer " + api["MUSTER_TOKEN"]) == 200, is_given)
+            active = {one["name"]: one.get("suspended", False) for one in ops.ask("GET", "/operator/tokens")[2]["items"]}
+            self.assertEqual(active, {"ci": not is_given, "laptop": not is_given}, "a spent token still gives access")
+
+        assert_access(True)
+        self.assertEqual(ops.status("PATCH", f"/operator/users/{user}", {"disabled": True}), 200)
+        assert_access(False)
+        self.assert_fails(self.user_command("enable", "Bob"), 0)
+        assert_access(True)
+        self.assertIn("laptop", self.out("token", "ls"))
+
     def test_hostile_words_are_refused_and_change_nothing(self):
         ada = self.signed_in("Ada")
         good = {"name": "Eve", "email": "eve@example.org", "password": PASSWORD}
@@ -314,7 +336,7 @@ class Accounts:
         self.assertEqual(ops.ask("POST", f"/operator/users/{listed['id']}/confirm")[2]["email"], "new@example.org")
 
         link = self.user_command("reset", "Ada", "--url", "https://pool.example/").stdout.strip()
-        self.assertRegex(link, r"^https://pool.example/reset\?token=")
+        self.assertRegex(link, r"^https://pool.example/reset#token=")
         self.assertEqual(ada.status("POST", "/auth/reset", {"token": link.split("=")[1], "password": ANOTHER}), 204)
         self.assertEqual(ada.sign_in("new@example.org", ANOTHER), 200)
 

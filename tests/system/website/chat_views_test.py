@@ -32,6 +32,7 @@ class ChatViews(PagesTest):
         chat = ("--apply_chat_template", "--fewshot_as_multiturn=false", "--score_locally")
         reported = self.job("--repeats", "3", "--seed", "5", *chat, *thinking)
         self.open_website()
+        self.read_as_member()
 
         for job in (scored, reported):
             page = self.tell(f"/jobs/{job}")

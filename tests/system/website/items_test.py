@@ -32,6 +32,7 @@ class Items(PagesTest):
     def start_all(self):
         self.start_pool([["--role", "storage"]] * 2 + [["--role", "compute"]] * 2)
         self.open_website()
+        self.read_as_member()
 
     def job(self, model, limit, *more, tasks=TASKS):
         done = self.run_job("--tasks", ",".join(tasks), "--limit", str(limit), *more, model=model)[-1]

@@ -75,7 +75,7 @@ class Lab(test_cases.HubPoolTest, test_cases.PagesTest):
         self.assertEqual(sorted(row["variant"] for row in rows), ["num_fewshot=0"] * 2 + ["num_fewshot=1"] * 2)
         self.assertEqual([run["rank"]["of"] for run in runs], [4] * 4)
         self.assertEqual([run["value"] for run in runs], sorted((row["value"] for row in rows), reverse=True))
-        compared = self.tell(f"/compare?a={runs[0]['job']}.1&b={runs[-1]['job']}.1")["difference"]
+        compared = self.read(self.sam, f"/compare?a={runs[0]['job']}.1&b={runs[-1]['job']}.1")["difference"]
         self.assertAlmostEqual(rows[-1]["difference"], compared["value"])
         self.assertAlmostEqual(rows[-1]["difference_interval"]["low"], compared["low"])
 

@@ -73,6 +73,7 @@ class Leaderboard(test_cases.HubPoolTest, test_cases.PagesTest):
             self.assert_fails(done, 0)
             self.assertIn(".../run-a/checkpoint", done.stdout)
             self.assertNotIn("secret", done.stdout)
+        self.read_as_member()
         detail = self.tell(f"/jobs/{job}")
         self.assertEqual(detail["model"]["label"], f"./checkpoint (folder {detail['model']['commit'][:8]})")
         self.assertTrue(detail["command_is_redacted"])

@@ -62,17 +62,29 @@ class Mailer(PoolTest):
         for _ in range(2):
             self.start("worker").wait_for("machine")
         token = json.loads(self.muster("token", "create", "--role", "researcher", "--owner", "Bob", "--json").stdout)["word"]
-        done = self.muster("run", "--llm_name", NEOX, "--tasks", "tinyHellaswag", "--limit", "3", env={"MUSTER_TOKEN": token})
+        done = self.muster("run", "--llm_name", NEOX, "--tasks", "tinyHellaswag", "--limit", "3", "--name", "first-try",
+                           env={"MUSTER_TOKEN": token})
         self.assertEqual(done.returncode, 0, done.stderr)
         mail = email.message_from_string(eventually(lambda: exim.mails_of("bob"), "nobody tells him of his run")[0])
         text = mail.get_payload()[0].get_payload(decode=True).decode()
-        # The table is that of the command, and the subject has the task's main metric.
-        row, = (line for line in done.stdout.splitlines() if "|acc_norm" in line)
-        cells = [cell.strip() for cell in row.split("|") if cell.strip()]
-        self.assertIn(cells, [re.split("  +", line.strip()) for line in text.splitlines()])
-        value = re.search(r"\|acc_norm.*?\|([0-9.]+)\|", row)[1]
-        self.assertTrue(mail["Subject"].endswith(f" on tinyHellaswag, acc_norm (raw) {value}"), mail["Subject"])
+        score = f"{100 * float(re.search(r'[|]acc_norm.*?[|]([0-9.]+)[|]', done.stdout)[1]):.1f}%"
+        self.assertIn(["tinyHellaswag", score, "acc_norm (raw)", "3"], [re.split("  +", line.strip()) for line in text.splitlines()])
+        self.assertRegex(" ".join(mail["Subject"].split()), rf"first-try .* on tinyHellaswag, acc_norm \(raw\) {score}$")
         self.assertEqual(mailer.stop(), 0)
+
+    def test_nothing_is_sent_until_the_certificate_is_trusted(self):
+        exim = Exim()
+        self.addCleanup(exim.remove)
+        self.operator()
+        login = {"env": {"MUSTER_SMTP_PASSWORD": "secret"}}
+        for url in (f"smtp://muster@localhost:{exim.port}", f"smtps://muster@localhost:{exim.tls_port}"):
+            mailer = self.mail_by(url, **login)
+            mailer.wait_for("was not sent: .*certificate")
+            self.assertEqual((mailer.stop(), exim.mails_of("ada")), (0, []))
+            self.sql("UPDATE outbox SET next_ms = 0")
+        self.mail_by(url, "--smtp_ca", f"{exim.folder}/certificate.pem", **login)
+        mail, = eventually(lambda: exim.mails_of("ada"), "nothing is sent over TLS")
+        self.assertRegex(email.message_from_string(mail)["Received"], r"with esmtpsa\s+\(TLS")
 
     def test_a_server_that_refuses_stalls_and_drops(self):
         smtp = MailServer("drop")

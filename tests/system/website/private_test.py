@@ -5,6 +5,7 @@ import itertools
 import json
 import os
 import re
+import shutil
 import socket
 import sqlite3
 import unittest
@@ -12,7 +13,7 @@ from contextlib import closing
 
 from tests.support import formula_engine, stand_in_engine
 from tests.support.processes import free_port
-from tests.support.programs import ROOT
+from tests.support.programs import NEOX, ROOT
 from tests.support.test_cases import HubPoolTest
 from tests.support.waiting import WAIT_S, eventually
 
@@ -134,9 +135,10 @@ class PrivateRuns(HubPoolTest):
         self.assertNotIn(job[:8], text, what)
         self.assertNotRegex(text, r"lab(/|%2F)secret", what)
 
-    def assert_hidden_in_api(self, job):
+    def assert_hidden_in_api(self, job, from_members=True):
+        readers = [{}, self.bearer(self.eve)] if from_members else [{}]
         pairs = zip(self.api_requests(job, SECRET), self.api_requests(UNKNOWN_JOB, UNKNOWN_MODEL), strict=True)
-        for (asked, control), headers in itertools.product(list(pairs), ({}, self.bearer(self.eve))):
+        for (asked, control), headers in itertools.product(list(pairs), readers):
             reply = self.api(asked[0], asked[1], headers, asked[2])
             self.assertLess(reply[0], 500, (asked, reply))
             if asked == control:
@@ -234,6 +236,44 @@ class PrivateRuns(HubPoolTest):
         for env in (self.ada, None):
             self.assertRegex(self.muster("jobs", env=env).stdout, rf"{job}.*done \(private\)")
             self.assertEqual(self.muster("why", job[:8], env=env).returncode, 0)
+
+    def test_visitors_find_no_trace_of_a_file_or_a_checkpoint(self):
+        self.serve("--website_url", "https://pool.example")
+        self.open_website()
+        self.public_job = self.small_run(self.eve)[0]
+        self.machines = [one["machine"] for one in self.json_lines("status")[0]["machines"] if one["owner"] == "one"]
+        stream = self.follow(f"pool,board,machine:{self.machines[0]}", {})
+        questions = self.write("roadmap.csv", "Question,A,B,Answer\nThe capital of Zubrowka is,Lutz,Rome,A\n")
+        checkpoint = shutil.copytree(NEOX, self.path("lab/secret"))
+        links = {}
+        for model, *flags in ((SECRET, "--tasks", questions), (checkpoint, "--tasks", TASK, "--limit", "1")):
+            done = self.succeed("run", "--llm_name", model, *flags, "--name", "plan-b", env=self.ada)
+            job, key = re.search(r"/jobs/(\w{16})\S*#key=(\w+)", done.stdout + done.stderr).groups()
+            links[job] = key
+        accepted = self.run_job("--tasks", TASK, "--limit", "3", model="lab/tiny", env=self.eve)[0]
+        later = accepted["job"]
+        self.assertEqual(accepted["page"], f"https://pool.example/jobs/{later}/1", "a public run needs no key")
+        events = stream.read_until(f"event: result\ndata: .*{later}")
+        self.assertEqual(json.loads(self.api("GET", "/pool", {})[1])["jobs"]["done"], 2)
+        for path in ("/jobs", "/models", "/leaderboard?show=all", "/tasks", f"/machines/{self.machines[0]}"):
+            self.assertNotRegex(self.api("GET", path, {})[1] + events, "secret|roadmap|plan-b", path)
+
+        for job, key in links.items():
+            self.assert_unmentioned(events, job, "events")
+            self.assert_hidden_in_api(job, from_members=False)
+            self.assertEqual(self.api("GET", f"/jobs/{job}", self.bearer(self.eve))[0], 200)
+            self.assertEqual(self.api("GET", f"/jobs/{job}?link_keys={key}", {})[0], 200)
+            self.assertEqual(self.public_job in self.api("GET", f"/jobs?shares={job}.1&link_keys={key}", {})[1],
+                             job == list(links)[1], "the checkpoint's link finds the public runs of its items")
+            self.succeed("publish", "--scores", job, env=self.ada)
+            shown = json.loads(self.api("GET", f"/jobs/{job}", {})[1])
+            self.assertEqual(shown["name"], "plan-b")
+            self.assertIn(job, self.api("GET", "/jobs", {})[1])
+            item = self.api("GET", f"/jobs/{job}/runs/1/items/{shown['tasks'][0]}/0", {})
+            self.assertEqual(item[0], 200)
+            self.assertNotIn("Zubrowka", item[1])
+            self.succeed("publish", "--undo", job, env=self.ada)
+            self.assertEqual(self.api("GET", f"/jobs/{job}", {})[0], 404)
 
     def test_ids_and_reuse_do_not_reveal_it(self):
         self.serve()

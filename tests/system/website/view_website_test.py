@@ -205,7 +205,8 @@ class OwnPool(OwnRunsTest):
         stranger = self.account(site, "Eve")
         for headers in ({}, stranger, {"X-Muster-Link-Keys": "0" * len(key)}):
             status, _, text = request(item, headers=headers)
-            self.assertEqual((status, QUESTION in text, key in text), (200, False, False))
+            self.assertEqual(status, 200 if headers is stranger else 404)
+            self.assertEqual((QUESTION in text, key in text), (False, False))
         self.assertEqual(listed(site, "mine=true", stranger), [])
         holder = {"X-Muster-Link-Keys": key}
         self.assertIn(QUESTION, request(item, headers=holder)[2])

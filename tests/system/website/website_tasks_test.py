@@ -19,6 +19,7 @@ class WebsiteTasks(PagesTest):
         super().setUp()
         self.start_pool([["--role", "storage"]] + [["--role", "compute"]] * 2, env={"MUSTER_DATA_DIR": DATASETS})
         self.open_website()
+        self.read_as_member()
 
     def tell_to(self, token, path):
         request = urllib.request.Request(

@@ -8,14 +8,13 @@ import unittest
 import urllib.request
 
 from tests.support.processes import RUN_S, free_port
-from tests.support.programs import NEOX
-from tests.support.test_cases import PagesTest
+from tests.support.test_cases import HubPoolTest, PagesTest
 from tests.support.waiting import eventually
 
 TASKS = "tinyMMLU,tinyHellaswag"
 
 
-class Website(PagesTest):
+class Website(HubPoolTest, PagesTest):
     def follow(self, topics):
         """A stream of events, of which one line after the other is read."""
         stream = urllib.request.urlopen(f"http://{self.address_of_pages}/api/v1/events?topics={topics}", timeout=60)
@@ -23,16 +22,16 @@ class Website(PagesTest):
         return stream
 
     def test_a_job_from_its_beginning_to_the_board(self):
-        self.start_pool([["--role", "storage"]] * 2 + [["--role", "compute"]] * 2)
+        self.start_hub_pool()
         self.open_website()
         machines = {machine["machine"]: machine for machine in self.tell("/machines")["items"]}
         status = json.loads(self.muster("status", "--json").stdout)
         self.assertEqual({machine["machine"] for machine in status["machines"]}, set(machines))
         self.assertTrue(all(machine["cores"] > 0 and machine["memory_bytes"] > 0 for machine in machines.values()))
         stream = self.follow("pool,board")
-        run = self.begin_run("--llm_name", NEOX, "--tasks", TASKS, "--limit", "12", "--json")
+        run = self.begin_run("--llm_name", "lab/tiny", "--tasks", TASKS, "--limit", "12", "--json")
         # A short job can leave the machines' states unchanged between two polls. A new machine always causes an event.
-        self.start("worker", "--threads", "1", "--role", "compute")
+        self.start("worker", "--threads", "1", "--role", "compute", env=self.env)
         told, name = {}, ""
         expected = {"job", "machine", "pool", "result", "settled"}
         deadline = time.monotonic() + RUN_S
@@ -59,7 +58,7 @@ class Website(PagesTest):
                          [item[name] for name in ("model", "items", "vote_count", "settled_at_ms")])
         self.assertGreaterEqual(settled["votes"]["agree"], 2)
         text = item["prompt"].replace("\n", " ")
-        self.assertIn(settled["question"], text)
+        self.assertRegex(text, ".+".join(map(re.escape, settled["question"].split(" … "))))
         for index, (said, choice) in enumerate(zip(settled["choices"], item["choices"], strict=True)):
             self.assertIn(said["text"], text + choice["text"])
             self.assertEqual((said["label"], said["loglikelihood"]), (choice["label"], choice["loglikelihood"]))
@@ -70,7 +69,7 @@ class Website(PagesTest):
         identity = done["results"]["muster"]
         job = self.tell(f"/jobs/{identity['job']}")
         self.assertEqual((job["state"], job["settled"], job["total"]), ("done", 24, 24))
-        self.assertIn(f"--llm_name ./{os.path.basename(NEOX)} ", job["command"], "where it lies strangers are not told")
+        self.assertIn("--llm_name lab/tiny", job["command"])
         results = json.loads(self.ask(f"/api/v1/jobs/{identity['job']}/runs/{identity['run']}")[1])
         said = {(task["task"], score["metric"]): (score["value"], score["stderr"])
                 for task in results["task_details"] for score in task["scores"]}

@@ -30,7 +30,7 @@
   <h2>Delete account</h2>
   <div class="columns">
     <div><h3>Deleted</h3><ul><li>Your name, email address and password</li><li>Your tokens and sessions</li><li>Your machines’ labels (the machines are disconnected)</li></ul></div>
-    <div><h3>Kept</h3><ul><li>Your jobs and results, without your name</li><li>Your machines’ answers, under their IDs</li></ul></div>
+    <div><h3>Kept</h3><ul><li>Your jobs and results. Only operators still see your name on them</li><li>Your machines’ answers, under their IDs</li></ul></div>
   </div>
   <p><button onclick={ask}>Delete account…</button></p>
 </section>

@@ -1,7 +1,7 @@
 <script lang="ts" module>
   // Every state has a shape of its own beside its colour, and its word stands next to it.
   const kShapes = {
-    done: 'disc', storing: 'disc', settled: 'disc', agrees: 'vote', running: 'triangle', computing: 'triangle', waiting: 'bars',
+    done: 'disc', storing: 'disc', settled: 'disc', agrees: 'vote', running: 'triangle', computing: 'triangle', waiting: 'bars', paused: 'bars',
     disagreed: 'diamond', failed: 'cross', quarantined: 'cross', idle: 'ring', cancelled: 'slash', coordinating: 'hub',
     away: 'dashes', removed: 'slash', open: 'ring',
   } as const;

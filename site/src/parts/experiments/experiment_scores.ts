@@ -17,8 +17,8 @@ function grouped<T>(all: T[], key_of: (one: T) => string): T[][] {
 }
 
 // How an experiment names one of its models and variants. `label` is for a sentence.
-export function entry_names({ model, variant, name }: Experiment['rows'][number], { model_count }: Pick<Experiment, 'model_count'>): { title: string; label: string } {
-  const title = model_count === 1 && variant !== '' && name !== '' ? name : model;
+export function entry_names({ model, variant, name, is_renamed }: Experiment['rows'][number], { model_count }: Pick<Experiment, 'model_count'>): { title: string; label: string } {
+  const title = model_count === 1 && variant !== '' && name !== '' ? name : is_renamed ? `${name} (${model})` : model;
   return { title, label: variant === '' || title === name ? title : `${title} with ${variant}` };
 }
 

@@ -7,8 +7,8 @@ type Experiment = Schemas['Experiment'];
 type Run = Schemas['ExperimentRun'];
 
 // The commands accept it too.
-export function experiment_title({ id, name }: Experiment): string {
-  return name === '' ? short(id) : name;
+export function experiment_title({ id, name, title }: Experiment): string {
+  return title ?? (name || short(id));
 }
 
 // Its models, as "a", "a and b" or "a and 3 more", and its variants.

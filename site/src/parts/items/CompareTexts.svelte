@@ -7,13 +7,14 @@
   import Picture from '../images/Picture.svelte';
   import WithImages from '../images/WithImages.svelte';
   import { carrying } from '../scores/verdict.ts';
+  import { is_partly_right } from './grades.ts';
   import ComparedText from './ComparedText.svelte';
   interface Props { items: Schemas['CompareItem'][]; a: Schemas['CompareSide']; b: Schemas['CompareSide']; names: [string, string]; task: string; verdict: string | null; is_filtered: boolean }
   let { items, a, b, names, task, verdict, is_filtered }: Props = $props();
 
   const marked_by = $derived(items.flatMap((item) => [item.a.text, item.b.text]).find((text) => text?.marked.answer)?.grade);
   const path = (side: Schemas['CompareSide'], number: number) => carrying(item_path(side.job, side.run, side.task ?? task, number), place.query, ['by']);
-  const is_right_or_wrong = (answer: Schemas['CompareAnswer']) => verdict === 'lm_eval' || (verdict !== null && answer.credit === undefined && answer.text?.grade?.cause !== 'not_graded');
+  const is_right_or_wrong = (answer: Schemas['CompareAnswer']) => !is_partly_right(answer) && (verdict === 'lm_eval' || (verdict !== null && answer.text?.grade?.cause !== 'not_graded'));
   const whole_text = ({ text }: Schemas['CompareAnswer']) => (text && !text.is_shortened ? text.marked.before + text.marked.answer + text.marked.after : null);
   function outcome({ a: of_a, b: of_b }: Schemas['CompareItem']): string {
     if (verdict === null && !of_a.samples && !of_b.samples && whole_text(of_a) !== null && whole_text(of_a) === whole_text(of_b)) return 'Same text';

@@ -19,7 +19,7 @@
     <strong class="cut name" dir="auto" title={name}>{name}</strong>
     {#if answer.samples && verdict === null}<span>The first of {counted(answer.samples.count, 'sample')}</span>
     {:else if answer.samples}<span>{answer.samples.right} of {counted(answer.samples.count, 'sample')} right{text ? '. The first:' : ''}</span>{/if}
-    {#if verdict !== null && (text !== undefined || !answer.samples)}<Verdict right={is_right} {grade} credit={answer.credit} />{/if}
+    {#if verdict !== null && (text !== undefined || !answer.samples)}<Verdict right={is_right} {grade} credit={answer.credit_text} />{/if}
     {#if href !== undefined}<a {href} data-row={is_first ? '' : undefined}>{text?.is_shortened ? 'Whole text' : 'Details'}<span class="visually-hidden">&nbsp;of {name}</span></a>{/if}
   </p>
   {#if text}

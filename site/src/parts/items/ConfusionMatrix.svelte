@@ -2,11 +2,12 @@
   // How often each target got each answer. A count leads to its answers in the list of items.
   import type { Schemas } from '../../lib/api.ts';
   import { count, counted } from '../../lib/format.ts';
-  import { place, with_query } from '../../lib/router.svelte.ts';
   import Underscored from '../display/Underscored.svelte';
-  import { cell_of, confusion_matrix, confusion_words } from './confusions.ts';
-  import { kNoFilter } from './filters.ts';
-  let { confusions }: { confusions: Schemas['Confusion'][] } = $props();
+  import { confusion_matrix, confusion_words } from './confusions.ts';
+  type Confusion = Schemas['Confusion'];
+  // `answers` is the address of a cell's answers, and `list` the id of the element that shows them.
+  interface Props { confusions: Confusion[]; chosen: number | undefined; list: string; answers: (cell: Confusion) => string; onopen?: (cell: Confusion) => void }
+  let { confusions, chosen, list, answers: path_of, onopen }: Props = $props();
 
   // The number of cells is the square of the number of labels.
   const kFirstLabels = 10, kMaxLabels = 100;
@@ -16,17 +17,16 @@
   const limit = $derived(shows_more ? kMaxLabels : kFirstLabels);
   const { label_count, answers, rows } = $derived(confusion_matrix(confusions, limit));
   const is_turned = $derived(answers.reduce((sum, answer) => sum + (answer ?? 'no label').length, 0) > kMaxLevelCharacters);
-  const chosen = $derived(cell_of(place.query));
 </script>
 
 <div class={['stack', 'tight', shows_more && 'whole']}>
-  <a class="skip small-text" href="#list">Skip the confusion matrix</a>
+  <a class="skip small-text" href="#{list}">Skip the confusion matrix</a>
   <div class="scroll">
     <table aria-label="Confusion matrix" class={{ turned: is_turned }}>
       <thead>
         <tr>
           <th scope="col" class="corner">Target ↓ Answer&nbsp;→</th>
-          {#each answers as answer (answer)}<th scope="col" class={{ none: answer === null }} title={answer}><bdi class="cut">{answer ?? 'no label'}</bdi></th>{/each}
+          {#each answers as answer (answer)}<th scope="col" class={{ none: answer === null }} title={answer}><bdi><Underscored text={answer ?? 'no label'} /></bdi></th>{/each}
         </tr>
       </thead>
       <tbody>
@@ -37,7 +37,7 @@
               <td class={{ diagonal: answers[index] === target }}>
                 {#if one}
                   {@const words = `${confusion_words(one)}: ${counted(one.count, 'item')}`}
-                  <a href={with_query({ ...kNoFilter, cell: String(one.cell) })} data-changes="list" style:--share={one.count / total} title={words} aria-label={words} aria-current={one.cell === chosen ? 'true' : undefined}>{count(one.count)}</a>
+                  <a href={path_of(one)} onclick={() => onopen?.(one)} data-changes={list} style:--share={one.count / total} title={words} aria-label={words} aria-current={one.cell === chosen ? 'true' : undefined}>{count(one.count)}</a>
                 {/if}
               </td>
             {/each}
@@ -48,7 +48,7 @@
   </div>
   {#if label_count > kFirstLabels}
     <p class="row caption">
-      {#if label_count > limit}The {count(answers.filter((answer) => answer !== null).length)} most confused of {count(label_count)} labels. Answers with other labels are left out.{/if}
+      {#if label_count > limit}The {count(rows.length)} lowest of {count(label_count)} labels, with their commonest answers.{/if}
       <button class="small" aria-expanded={shows_more} onclick={() => (shows_more = !shows_more)}>{shows_more ? 'Show a smaller matrix' : label_count > kMaxLabels ? `Show ${count(kMaxLabels)} labels` : 'Show the whole matrix'}</button>
     </p>
   {/if}
@@ -65,7 +65,7 @@
   .corner { z-index: 1; color: var(--text-2); font-weight: 600; overflow-wrap: normal }
   bdi { display: block; max-width: min(11.5rem, 32vw) }
   tbody bdi { width: max-content; max-height: 3lh; overflow: hidden; line-height: 1.2 }
-  .turned thead bdi { max-height: 10.5rem; margin-inline: auto; writing-mode: vertical-rl; rotate: 180deg; display: inline-block; vertical-align: bottom }
+  .turned thead bdi { max-height: 10.5rem; margin-inline: auto; writing-mode: vertical-rl; rotate: 180deg; text-align: start; line-height: 1.15; display: inline-block; vertical-align: bottom }
   .none { font-style: italic; color: var(--text-2) }
   td { padding: 0; border: solid var(--hairline); border-width: 0 1px 1px 0; --tint: var(--failed) }
   td.diagonal { background: var(--sunken); --tint: var(--settled) }

@@ -3,6 +3,7 @@
   // When the map cannot be had the list still works.
   import { untrack } from 'svelte';
   import Empty from '../display/Empty.svelte';
+  import FilterChip from '../controls/FilterChip.svelte';
   import Filters from '../controls/Filters.svelte';
   import ItemLegend from './ItemLegend.svelte';
   import ItemMap from './ItemMap.svelte';
@@ -15,7 +16,8 @@
   import { cell_of, cell_words } from './confusions.ts';
   import { filter_of, kFilterWords, kNoFilter } from './filters.ts';
   import { causes_in } from './grades.ts';
-  import { carrying, is_by_overlap } from '../scores/verdict.ts';
+  import { group_of, group_words, kNoGroup } from './groups.ts';
+  import { carrying, is_by_overlap, score_by } from '../scores/verdict.ts';
   import { GET, type Schemas } from '../../lib/api.ts';
   import { with_marks_event } from '../../lib/events.ts';
   import { count } from '../../lib/format.ts';
@@ -38,6 +40,7 @@
   const only = $derived(kOnly.find((word) => word === place.query.get('only')));
   const miss = $derived(only ? undefined : filter_of(place.query));
   const is_overlap = $derived(is_by_overlap(task.scores, verdict));
+  const has_credit = $derived(verdict !== 'lm_eval' && task.misses?.scorer !== undefined && (task.samples ?? 1) === 1 && score_by(task.scores, verdict)?.is_proportion === false);
   const is_judged = $derived(!is_overlap && (task.has_right_answers ?? true));
   // A scorer's verdicts replace those of the marks when the task is scored.
   const is_by_scorer = $derived(verdict !== 'lm_eval' && task.misses?.scorer !== undefined);
@@ -45,16 +48,17 @@
   const is_readable = $derived(task.is_public || task.is_readable === true || (detail.is_readable ?? true));
   const q = $derived(is_readable ? (place.query.get('q') ?? undefined) : undefined);
   const cell = $derived(is_readable ? cell_of(place.query) : undefined);
+  const group = $derived(is_readable ? group_of(place.query) : undefined);
   const cursor = $derived(place.query.get('cursor') ?? undefined);
   const from = $derived(Number(place.query.get('from') ?? 0) || 0);
-  const in_order = $derived(!only && !miss && !q && cell === undefined && !cursor);
+  const in_order = $derived(!only && !miss && !q && cell === undefined && !group && !cursor);
 
   // Both once more when the run is over: who cancels it hears that before the last marks, and a filter may let others through.
   const marks = resource((signal) => (void is_over, GET('/jobs/{job}/runs/{run}/marks', { params: { path: { job, run }, query: { task: name, verdict } }, signal })), { identity });
   // One request searches only a part of a very large task, so the search goes on until it finds something.
   async function list_items(signal: AbortSignal) {
     const path = { job, run, task: name };
-    const query = in_order ? { from, verdict, limit: kPage } : { only: only ?? miss, q, cell, cursor, verdict, limit: kPage };
+    const query = in_order ? { from, verdict, limit: kPage } : { only: only ?? miss, q, cell, ...group, cursor, verdict, limit: kPage };
     let got = await GET('/jobs/{job}/runs/{run}/items/{task}', { params: { path, query }, signal });
     for (let step = 1; step < kMaxSearchSteps && got.data?.items.length === 0 && got.data.next !== null; ++step) {
       got = await GET('/jobs/{job}/runs/{run}/items/{task}', { params: { path, query: { ...query, cursor: got.data.next } }, signal });
@@ -99,7 +103,7 @@
   const causes = $derived(causes_in(task.misses).filter((cause) => cause.value === miss || (cause.value !== 'wrong_answer' && (is_by_scorer || task.misses?.scorer === undefined))));
   const all_choices = $derived([
     { value: '', text: 'All', count: size },
-    ...(is_judged ? [{ value: 'right', text: 'Right', count: counts?.right ?? task.counts.right }, { value: 'wrong', text: 'Wrong', count: counts?.wrong ?? task.counts.wrong }] : []),
+    ...(is_judged ? [{ value: 'right', text: 'Right', count: counts?.right ?? task.counts.right }, { value: 'wrong', text: has_credit ? 'Not fully right' : 'Wrong', count: counts?.wrong ?? task.counts.wrong }] : []),
     ...causes,
     ...[
       { value: 'not_graded', text: kFilterWords.not_graded, count: marks.data?.not_graded?.length },
@@ -113,12 +117,12 @@
   // Of what a filter lets through more may have settled since its list was asked for: it waits, and what is read stays.
   // `listed` is asked first: worked out once another filter is chosen, it would take the list of the one before for that one's.
   const listed = $derived((void items.at_ms, untrack(() => ({ only, matching: items.data?.matching ?? null }))));
-  const fresh = $derived(cell === undefined && only === listed.only && only && only !== 'open' && listed.matching !== null && items.data && counts ? counts[only] - listed.matching : 0);
-  const choices = $derived(q || cell !== undefined ? all_choices.map((choice) => ({ ...choice, count: null })) : all_choices);  // Of what is searched for nobody has counted them.
+  const fresh = $derived(cell === undefined && !group && only === listed.only && only && only !== 'open' && listed.matching !== null && items.data && counts ? counts[only] - listed.matching : 0);
+  const choices = $derived(q || group || cell !== undefined ? all_choices.map((choice) => ({ ...choice, count: null })) : all_choices);  // Of what is searched for nobody has counted them.
   function what_is_missing(): string {
     if (items.data?.next) return 'Nothing matches in this part of the task. Press Next to search further.';
     if (q && cursor) return `No further items contain “${q}”.`;
-    if (cell !== undefined) return 'No answers in this cell match.';
+    if (cell !== undefined || group) return `No answers in this ${group ? 'group' : 'cell'} match.`;
     if (miss && !q) return cursor ? 'No further texts have this cause.' : 'No texts have this cause.';
     if (q) return only || miss ? `No items in this filter contain “${q}”.` : `No items contain “${q}”.`;
     return only ? { right: 'No answer is right.', wrong: 'No items were answered incorrectly.', disagreed: 'No items were disputed.', below: 'Every item has the required number of votes.', ties: 'There are no ties.', failed: 'No items failed.', open: (counts ?? room).failed > 0 ? 'No items are pending.' : 'Every item is settled.' }[only] : 'There are no items.';
@@ -152,7 +156,8 @@
 {#if has_list}<section class="card stack tight" id="list" aria-labelledby="list-title">
   <h2 id="list-title" class="visually-hidden">List of items</h2>
   <div class="row apart">
-    {#if cell !== undefined}<a class="button cell" href={with_query({ cell: null })} data-changes="list" title="Remove this filter"><span class="visually-hidden">Remove the filter:</span>{cell_words(parts, cell)}<span aria-hidden="true">✕</span></a>{/if}
+    {#if cell !== undefined}<FilterChip text={cell_words(parts, cell)} href={with_query({ cell: null })} />{/if}
+    {#if group}<FilterChip text={group_words(group)} href={with_query(kNoGroup)} />{/if}
     {#if cell === undefined || only || miss}<Filters name="only" {choices} label="Filter items" />{/if}
     <div class="find">
       {#if !has_map}{@render task_choice()}{/if}
@@ -181,7 +186,6 @@
   .legend { padding-bottom: 0.25rem }
   .unknown { visibility: hidden }
   #list { padding-block: 0.75rem }
-  .cell { min-height: 2rem; border-color: var(--link); background: var(--selected); font-size: var(--size-13); font-weight: 600; white-space: normal }
   .find { display: flex; flex: 1 1 18rem; justify-content: flex-end; gap: 0.5rem; min-width: 0; font-size: var(--size-13) }
   .find select { max-width: min(50%, 14rem) }
   @media (max-width: 639px) { #list :global(.filters) { flex-wrap: nowrap; overflow-x: auto } }

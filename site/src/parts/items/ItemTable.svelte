@@ -56,7 +56,7 @@
       <tr onclick={(event) => open(event, item)}>
         <td class="number"><a href={path(item)} data-row>{item.number}</a></td>
         <td class="question">
-          <span class={['lines', remark !== '' && 'single', !item.question && 'second']} dir="auto" title={without_images(question)}><WithImages text={question || 'Text not shown'} runs={[{ job, run }]} is_small /></span>
+          <span class={['lines', !item.question && 'second']} dir="auto" title={without_images(question)}><WithImages text={question || 'Text not shown'} runs={[{ job, run }]} is_small /></span>
           {#if remark !== ''}<span class="lines single caption" title={remark}>{remark}</span>{/if}
           {#if item.match && item.match.in !== 'answer'}<span class="second">In the {item.match.in}: <bdi><MarkedAnswer text={item.match.marked} /></bdi></span>{/if}
         </td>
@@ -64,14 +64,14 @@
         <td class="answer">
           <span class={['lines', has_reasons && item.grade?.reason && !item.match && 'single']} dir="auto">
             {#if item.match?.in === 'answer'}<MarkedAnswer text={item.match.marked} />
-            {:else if item.text}<MarkedAnswer text={whole_words(item.text)} right={item.credit === undefined ? item.right : null} />
+            {:else if item.text}<MarkedAnswer text={whole_words(item.text)} right={item.credit_text === undefined ? item.right : null} />
             {:else}{item.failure ?? choice_words(item.chosen, item.chosen_text) ?? item.answer ?? (kind === 'generate' ? kNone : nats(item.loglikelihood ?? null))}{/if}
           </span>
           {#if has_reasons && item.grade?.reason}<span class="lines single caption" dir="auto">Reason: {item.grade.reason}</span>{/if}
         </td>
         {#if has_verdicts}
           <td class="outcome">
-            {#if item.settled}<Verdict right={item.right} grade={grade_behind(verdict, item.grade)} credit={item.credit} />
+            {#if item.settled}<Verdict right={item.right} grade={grade_behind(verdict, item.grade)} credit={item.credit_text} />
             {:else if item.failure !== undefined}<span class="failed"><Cell look="failed" />failed</span>
             {:else}<span class="second">pending</span>{/if}
           </td>

@@ -10,9 +10,8 @@
 
   const kMaxListed = 3;
   const own = $derived(run_word(detail.job, detail.run));
-  const others = resource((signal) => GET('/jobs', { params: { query: { state: ['done'], shares: own, task, limit: 20 } }, signal }), { identity: () => task });
-  // Tasks are matched by their names, and different people's files can have the same name.
-  const alike = $derived(others.data?.items.filter((other) => other.uploaded === detail.uploaded && (!detail.uploaded || other.by?.name === detail.by?.name)) ?? []);
+  const others = resource((signal) => GET('/jobs', { params: { query: { state: ['done'], shares: own, task, limit: kMaxListed + 1 } }, signal }), { identity: () => task });
+  const alike = $derived(others.data?.items.filter((other) => other.uploaded === detail.uploaded) ?? []);
   const listed = $derived(alike.slice(0, kMaxListed));
   const by = $derived(place.query.get('by'));
   // The earlier run is A.
@@ -23,7 +22,7 @@
   {#if listed.length > 0}
     <span class="second no-wrap">Answers that changed:</span>
     {#each listed as other (run_word(other.job, other.run))}<a class="cut" href={path(other)} title={run_label(other)} dir="auto">{run_label(other)}</a>{/each}
-    {#if alike.length > kMaxListed || others.data?.next}<a class="cut" href={carrying(`/compare?b=${own}&only=changed`, place.query, ['by'])}>another run…</a>{/if}
+    {#if alike.length > kMaxListed || others.data?.next}<a class="cut" href={carrying(`/compare?b=${own}&only=changed&view=answers`, place.query, ['by'])}>another run…</a>{/if}
   {/if}
 </nav>
 

@@ -30,7 +30,7 @@
           <td><a class="number" href={path(one.number)} aria-current={one.number === item.number ? 'page' : undefined}>{one.number - first + 1}</a></td>
           <td class="cut" dir="auto">{(grade?.scorer === undefined ? one.answer : grade.answer) || kNone}</td>
           <td>
-            {#if one.settled}<Verdict right={one.right} {grade} credit={one.credit} />
+            {#if one.settled}<Verdict right={one.right} {grade} credit={one.credit_text} />
             {:else if one.failure !== undefined}<span class="answer"><Cell look="failed" />failed</span>
             {:else}<span class="second">pending</span>{/if}
           </td>

@@ -4,7 +4,7 @@
   import { look_by } from '../../lib/marks.ts';
   import Cell from './Cell.svelte';
   import { verdict_words } from './grades.ts';
-  let { right, grade, credit }: { right: boolean | null; grade?: Schemas['Grade'] | undefined; credit?: number | undefined } = $props();
+  let { right, grade, credit }: { right: boolean | null; grade?: Schemas['Grade'] | undefined; credit?: string | undefined } = $props();
 
   const look = $derived(look_by(credit !== undefined || grade?.cause === 'not_graded' ? null : right));
   const words = $derived(verdict_words(right, grade, credit));

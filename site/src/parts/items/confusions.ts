@@ -8,15 +8,23 @@ export interface Matrix { label_count: number; answers: (string | null)[]; rows:
 
 const labels_of = ({ target, answer }: Confusion) => (answer === null ? [target] : [target, answer]);
 
-// With more labels than `max_labels`, it keeps those of the largest mistakes. A mistake's two labels are kept together.
-export function confusion_matrix(confusions: Confusion[], max_labels: number): Matrix {
-  const all = new Set([...confusions.map(({ target }) => target), ...confusions.flatMap(labels_of)]), kept = new Set<string>();
-  for (const one of confusions.toSorted((a, b) => Number(a.target === a.answer) - Number(b.target === b.answer) || b.count - a.count)) {
-    const added = new Set(labels_of(one).filter((label) => !kept.has(label)));
-    if (kept.size + added.size <= max_labels) added.forEach((label) => kept.add(label));
+// The lowest share of right answers comes first, and then the larger label, as in the table beside the matrix.
+function targets_by_score(confusions: Confusion[]): string[] {
+  const counts = new Map<string, { right: number; all: number }>();
+  for (const { target, answer, count } of confusions) {
+    const { right, all } = counts.get(target) ?? { right: 0, all: 0 };
+    counts.set(target, { right: right + (answer === target ? count : 0), all: all + count });
   }
-  const labels = [...all].filter((label) => kept.has(label));
-  const by_target = new Map(labels.map((label) => [label, new Map<string | null, Confusion>()]));
+  return [...counts].sort(([, a], [, b]) => a.right / a.all - b.right / b.all || b.all - a.all).map(([target]) => target);
+}
+
+// With more labels than `max_labels`, the rows are the lowest ones. Half as many further columns have their commonest other answers.
+export function confusion_matrix(confusions: Confusion[], max_labels: number): Matrix {
+  const all = new Set([...confusions.map(({ target }) => target), ...confusions.flatMap(labels_of)]);
+  const targets = all.size > max_labels ? targets_by_score(confusions).slice(0, max_labels) : [...all];
+  const of_targets = confusions.filter(({ target }) => targets.includes(target)).toSorted((a, b) => b.count - a.count);
+  const labels = [...new Set([...targets, ...of_targets.flatMap(labels_of)])].slice(0, Math.ceil(1.5 * max_labels));
+  const by_target = new Map(targets.map((label) => [label, new Map<string | null, Confusion>()]));
   for (const one of confusions) by_target.get(one.target)?.set(one.answer, one);
   const answers = [...by_target.values()].some((row) => row.has(null)) ? [...labels, null] : labels;
   const rows = [...by_target].filter(([, row]) => row.size > 0)

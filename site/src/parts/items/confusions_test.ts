@@ -10,10 +10,10 @@ test('a label that is never answered has a column, and a reply without a label i
   expect(counts(matrix)).toEqual([['fraud', 5, 0, 4, 1], ['no label', 9, 0, 9, 0]]);
 });
 
-test('of many labels, those of the largest mistakes remain', () => {
-  const matrix = confusion_matrix(confusions(['a', 'a', 90], ['a', null, 1], ['b', 'a', 2], ['b', 'c', 7], ['c', 'c', 3]), 2);
-  expect(matrix).toMatchObject({ label_count: 3, answers: ['b', 'c'] });
-  expect(counts(matrix)).toEqual([['b', 9, 0, 7], ['c', 3, 0, 3]]);
+test('of many labels, the rows are those with the lowest scores, however small they are', () => {
+  const matrix = confusion_matrix(confusions(['a', 'a', 90], ['a', 'd', 30], ['b', 'c', 2], ['c', 'a', 1], ['c', 'c', 1], ['d', 'd', 9]), 2);
+  expect(matrix).toMatchObject({ label_count: 4, answers: ['b', 'c', 'a'] });
+  expect(counts(matrix)).toEqual([['b', 2, 0, 2, 0], ['c', 2, 0, 1, 1]]);
 });
 
 test.each([['cell=0', 0], ['cell=', undefined], ['cell=-1', undefined], ['cell=x', undefined]])('the address %s', (query, cell) => {

@@ -4,7 +4,7 @@ import type { Schemas } from '../../lib/api.ts';
 export type Miss = Exclude<Schemas['Cause'], 'right' | 'not_graded'>;
 
 // What ComparedText needs of one run's answer.
-export type ShownAnswer = Pick<Schemas['CompareAnswer'], 'right' | 'credit'> & {
+export type ShownAnswer = Pick<Schemas['CompareAnswer'], 'right' | 'credit_text'> & {
   text?: Omit<Schemas['ComparedText'], 'tokens' | 'is_shortened'> & { is_shortened?: boolean }; samples?: { count: number; right: number };
 };
 
@@ -28,9 +28,14 @@ export function grade_behind(verdict: string, grade: Schemas['Grade'] | undefine
   return verdict === 'lm_eval' && grade?.scorer !== undefined ? undefined : grade;
 }
 
+// It has partial credit, or only some of its samples are right.
+export function is_partly_right({ credit_text, samples }: ShownAnswer): boolean {
+  return credit_text !== undefined || (samples !== undefined && samples.right > 0 && samples.right < samples.count);
+}
+
 // The verdict on a settled item in a few words. Empty if it has none.
-export function verdict_words(right: boolean | null, grade?: Schemas['Grade'], credit?: number): string {
-  if (credit !== undefined) return `Scored ${Number(credit.toPrecision(4))}`;
+export function verdict_words(right: boolean | null, grade?: Schemas['Grade'], credit?: string): string {
+  if (credit !== undefined) return `Scored ${credit}`;
   if (grade && grade.cause !== 'right' && grade.cause !== 'wrong_answer') return kCauseWords[grade.cause];
   return right === null ? '' : right ? 'Right' : 'Wrong';
 }

@@ -5,7 +5,7 @@ test('a verdict names its cause or its partial credit', () => {
   expect(verdict_words(true, { cause: 'right' })).toBe('Right');
   expect(verdict_words(false, { cause: 'cut_at_limit' })).toBe('Cut at the limit');
   expect(verdict_words(null, { cause: 'not_graded' })).toBe('Not graded');
-  expect(verdict_words(false, { cause: 'wrong_answer' }, 0.25)).toBe('Scored 0.25');
+  expect(verdict_words(false, { cause: 'wrong_answer' }, '25.0%')).toBe('Scored 25.0%');
   expect(verdict_words(null)).toBe('');
 });
 

@@ -32,7 +32,7 @@
 
 {#if detail.state === 'done' || is_partial}
   <ul class="plain-list">
-    {#if !is_partial || detail.partial}<li><a href="{base}/results.json{query}" download>results.json</a> <span class="second">{is_partial ? 'partial ' : ''}results in lm-eval’s format</span></li>{/if}
+    {#if !is_partial || detail.partial}<li><a href={with_link_keys(`${base}/results.json${query}`)} download>results.json</a> <span class="second">{is_partial ? 'partial ' : ''}results in lm-eval’s format</span></li>{/if}
     {#if sampled.length <= kMaxListed}{@render samples(sampled)}{/if}
   </ul>
   {#if sampled.length > kMaxListed}

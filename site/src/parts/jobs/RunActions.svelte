@@ -17,7 +17,10 @@
   const form = new Form();
   let renaming = $state<HTMLDialogElement>(), hiding = $state<{ ask: () => void }>(), removing = $state<{ ask: () => void }>();
   let publishing = $state<{ ask: () => void }>();
-  let name = $state('');
+  let name = $state(''), wants_texts = $state(false);
+  const is_published = $derived(detail.published === true || detail.scores_published === true);
+  const can_publish = $derived(detail.can_publish === true || detail.can_publish_scores === true);
+  const with_texts = $derived(wants_texts || !detail.can_publish_scores);
 
   function open(show: () => void) {
     name = detail.name ?? '';
@@ -46,7 +49,7 @@
 {#snippet which()}<p>{#if detail.name !== undefined}<strong><bdi>{detail.name}</bdi></strong>:{/if} <bdi>{checkpoint_label(detail.model)}</bdi> on {task_names(detail)}, run {detail.run}.</p>{/snippet}
 
 <button onclick={() => { open(() => renaming?.showModal()); }}>Rename</button>
-{#if is_over && detail.can_publish && !detail.private && !session.is_local}<button onclick={() => { open(() => publishing?.ask()); }}>{detail.published ? 'Withdraw texts' : 'Publish texts'}</button>{/if}
+{#if is_over && can_publish && !detail.private && !session.is_local}<button onclick={() => { open(() => publishing?.ask()); }}>{is_published ? 'Withdraw' : detail.can_publish_scores ? 'Publish' : 'Publish texts'}</button>{/if}
 {#if is_over && !detail.private && !session.is_local}<button onclick={() => { open(() => hiding?.ask()); }}>Make private</button>{/if}
 {#if is_over}<button onclick={() => { open(() => removing?.ask()); }}>Remove</button>{/if}
 
@@ -54,7 +57,7 @@
   <form class="stack" onsubmit={rename} novalidate>
     <h2 {id}>Rename this run</h2>
     <Field label="Name" bind:value={name} problem={capital(form.wrong('name'))} maxlength={100} autocomplete="off" spellcheck="false"
-      hint={`Leave it empty to remove the name.${session.is_local ? '' : ' Only you and the operators see it.'}`} />
+      hint={`Leave it empty to remove the name.${session.is_local ? '' : detail.scores_published ? ' Visitors see it.' : ' Only you and the operators see it.'}`} />
     {#if form.says !== ''}<p role="alert">{form.says}</p>{/if}
     <div class="row"><button class="primary" disabled={form.is_busy}>Save name</button><button type="button" onclick={() => renaming?.close()}>Close</button></div>
   </form>
@@ -63,11 +66,15 @@
   {@render which()}
   <p>Only its owner and operators will see the job and its runs. It leaves the leaderboard, and other users no longer reuse its answers. This cannot be undone.</p>
 </Confirm>
-{#if detail.can_publish}
-  {@const verb = detail.published ? 'Withdraw' : 'Publish'}
-  <Confirm bind:this={publishing} title="{verb} this run's texts?" act={verb} safe="Leave as it is" danger={() => change({ published: !detail.published })} problem={form.says}>
+{#if can_publish}
+  {@const verb = is_published ? 'Withdraw' : 'Publish'}
+  <Confirm bind:this={publishing} title="{verb} this run{detail.published || (!is_published && with_texts) ? '’s texts' : '’s scores'}?" act={verb} safe="Leave as it is" danger={() => change(is_published || with_texts ? { published: !is_published } : { scores_published: true })} problem={form.says}>
     {@render which()}
-    <p>{detail.published ? 'Its texts and gradings get the audience that they had before. Readers keep what they have copied.' : 'Everyone who can open this page will read its system prompt, prompts, answers and gradings.'}</p>
+    {#if is_published}<p>The run gets the audience that it had before. Readers keep what they have copied.</p>
+    {:else}
+      <p>{with_texts ? 'Everyone who can open this website will read its system prompt, prompts, answers and gradings.' : 'Visitors will see its name, the names of its model and tasks, its scores and each item’s verdict, but none of its texts.'}</p>
+      {#if detail.can_publish && detail.can_publish_scores}<label class="row"><input type="checkbox" bind:checked={wants_texts} /> Also publish its texts</label>{/if}
+    {/if}
   </Confirm>
 {/if}
 <Confirm bind:this={removing} title="Remove this run?" act="Remove run" safe="Keep run" danger={remove} problem={form.says}>

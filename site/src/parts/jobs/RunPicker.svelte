@@ -22,7 +22,7 @@
     const got = await answer(GET('/jobs', { params: { query: { state: ['done'], q: q.trim() === '' ? undefined : q.trim(), shares: other ?? undefined, limit: 50 } } }));
     if (number !== latest) return;
     offered = got?.data?.items ?? [];
-    const none = q.trim() !== '' ? 'No runs match this search.' : other === null ? 'No runs have finished yet.' : 'No other run shares these items.';
+    const none = q.trim() !== '' ? 'No runs match this search.' : other === null ? 'No runs have finished yet.' : got?.data?.next ? 'None of the latest runs shares these items. Search by name.' : 'No other run shares these items.';
     says = got?.problem?.detail ?? (got?.data && offered.length === 0 ? none : '');
   }
   $effect(() => {
@@ -41,7 +41,7 @@
 <div class="picker">
   <label for="run-{side}">{role}</label>
   <input type="search" aria-label="Search runs for the {role.toLowerCase()}" placeholder="Search by name or model" bind:value={q} oninput={typed} maxlength="200" />
-  <select id="run-{side}" value={chosen ?? ''} onchange={(event) => go(with_query({ [side]: event.currentTarget.value, task: null, only: place.query.get('only') === 'changed' ? 'changed' : null }))}>
+  <select id="run-{side}" value={chosen ?? ''} onchange={(event) => go(with_query({ [side]: event.currentTarget.value, task: null, among: null, group: null, part: null, only: place.query.get('only') === 'changed' ? 'changed' : null }))}>
     <option value="">Select a run</option>
     {#if chosen && !offered.some((job) => run_word(job.job, job.run) === chosen)}<option value={chosen}>{name ?? chosen}</option>{/if}
     {#each offered as job (job.job + job.run)}<option value={run_word(job.job, job.run)}>{label(job)}</option>{/each}

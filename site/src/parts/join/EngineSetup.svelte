@@ -1,5 +1,6 @@
 <script lang="ts">
   // What a machine needs before the join command can use the chosen engine and GPUs.
+  import { downloads_origin } from '../../lib/access/transport.ts';
   import type { Schemas } from '../../lib/api.ts';
   import { engine_install, type Engine, type Make } from '../../lib/engines/lent_engines.ts';
   import Command from '../controls/Command.svelte';
@@ -21,5 +22,5 @@
       {/if}
     </span>
   </p>
-  <Command command={engine_install(engine, gpus, location.origin, wheel ?? '')} label="Copy" />
+  <Command command={engine_install(engine, gpus, downloads_origin(), wheel ?? '')} label="Copy" />
 {/if}

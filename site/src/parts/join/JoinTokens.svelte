@@ -34,7 +34,7 @@
       {#each page.items as token (token.id)}
         <li>
           <Shape of={shape(token)} /><span class="mono">{token.prefix}…</span>
-          <span>{token_state(token.state)}{#each token.machines as machine (machine)}{' '}<a class="mono" href="/machines/{machine}">{short(machine)}</a>{/each}</span>
+          <span>{token_state(token)}{#each token.machines as machine (machine)}{' '}<a class="mono" href="/machines/{machine}">{short(machine)}</a>{/each}</span>
           <span class="second">created <When ms={token.created_at_ms} />{#if token.state === 'open'}, expires <When ms={token.expires_at_ms} how="ahead" />{/if}</span>
           {#if token.revoked_at_ms === null}<button class="small" onclick={() => ask(token)}>Revoke<span class="visually-hidden"> {token.prefix}</span></button>{/if}
         </li>

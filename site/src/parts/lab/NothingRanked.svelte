@@ -13,8 +13,9 @@
 
   const kMaxJobs = 50;
   const done = resource((signal) => GET('/jobs', { params: { query: { state: ['done'], limit: kMaxJobs } }, signal }));
+  const is_visitor = $derived(session.user === null && !session.is_local);
   // Unless the reader has asked for this tab, the one that has ranks opens instead. The page itself may add `show`.
-  const may_leave = $derived([...place.query.keys()].every((key) => key === 'show') && (session.user !== null || session.is_local));
+  const may_leave = $derived([...place.query.keys()].every((key) => key === 'show') && !is_visitor);
   const own = resource((signal) => GET('/boards', { params: { query: { limit: 1, verdict: 'leading' } }, signal }), { when: () => may_leave });
   $effect(() => {
     if (may_leave && own.data?.items.length) go(kOwnBoards, { replace: true });
@@ -26,17 +27,13 @@
   <h2 id="unranked-title">Nothing is ranked yet</h2>
   <Shown of={done} what="The list of runs" bars={2}>
     {#snippet children(page)}
-      {#if page.items.length === 0}<p class="second">No run has finished.</p>
+      {#if page.items.length === 0}<p class="second">No {is_visitor ? 'public ' : ''}run has finished.</p>
       {:else}
         {#if page.next !== null}<p class="second">Of the latest {kMaxJobs} runs:</p>{/if}
         <ul>{#each unranked_runs(page.items) as { runs, why } (why)}<li><bdi class="strong">{runs}.</bdi> {why}</li>{/each}</ul>
-        {#if page.items.some((job) => job.uploaded)}
-          <p>
-            {#if session.user !== null || session.is_local}Runs of the same questions have <a href={kOwnBoards}>boards of their own</a>.
-            {:else}<a href={sign_in_path(kOwnBoards)}>Sign in</a> to see the boards of the lab’s own questions.{/if}
-          </p>
-        {/if}
+        {#if !is_visitor && page.items.some((job) => job.uploaded)}<p>Runs of the same questions have <a href={kOwnBoards}>boards of their own</a>.</p>{/if}
       {/if}
+      {#if is_visitor}<p><a href={sign_in_path(kOwnBoards)}>Sign in</a> to see the runs of the lab’s own files and checkpoints.</p>{/if}
     {/snippet}
   </Shown>
   <p>For a ranked score, run a whole public benchmark, without <code>--limit</code>{#if !session.is_local}, <code>--private</code>{/if} or model options:</p>

@@ -4,6 +4,7 @@
   import PauseDialog from './PauseDialog.svelte';
   import { PATCH, POST, answer, type Schemas } from '../../lib/api.ts';
   import { short } from '../../lib/format.ts';
+  import { listen, live } from '../../lib/live.svelte.ts';
   import { session } from '../../lib/session.svelte.ts';
   let { machine, taken, small = false, menu = false }: { machine: Schemas['Machine']; taken: (changed: Schemas['MachineDetail']) => void; small?: boolean; menu?: boolean } = $props();
   const id = $props.id();
@@ -19,6 +20,8 @@
   const is_going = $derived(machine.state === 'removed' || machine.leaving);
   const way_back = $derived(machine.mine ? 'You can add it again later.' : 'It cannot rejoin until an operator pardons it.');
   let switch_problem = $state('');
+  // The pages read everything again when an outage has ended.
+  listen(() => (switch_problem === '' ? [] : ['pool']), { resync: () => (switch_problem = live.state === 'live' ? '' : switch_problem) });
 
   // What went wrong with another act is not said of this one.
   function ask(about: Confirm | undefined) {
@@ -80,8 +83,8 @@
 <PauseDialog bind:this={pause} {name} pause={(seconds) => void switch_to('pause', seconds)} />
 <Confirm bind:this={drain} title="Drain {name}?" act="Drain machine" danger={() => act('drain')} {problem}><p>The machine finishes its current work, hands over its stored records and is then removed. {way_back}</p></Confirm>
 <Confirm bind:this={remove} title="Remove {name}?" act="Remove machine" danger={() => act('remove')} word={short(machine.machine)} {problem}><p>The machine is disconnected immediately and its work is reassigned. {session.is_operator ? 'Its earlier votes stop counting; to keep them, drain it instead. ' : ''}{way_back}</p></Confirm>
-<Confirm bind:this={quarantine} title="Quarantine {name}?" act="Quarantine machine" danger={() => act('quarantine')} {problem}><p>The machine stays connected but receives no work until it is pardoned.</p></Confirm>
-<Confirm bind:this={pardon} title="Pardon {name}?" act="Pardon machine" danger={() => act('pardon')} {problem}><p>The machine can receive work again and its strikes are cleared. Earlier results do not change.</p></Confirm>
+<Confirm bind:this={quarantine} title="Quarantine {name}?" act="Quarantine machine" danger={() => act('quarantine')} {problem}><p>The machine stays connected but receives no work until it is pardoned. All of its earlier votes stop counting, so finished runs can be left with too few. A pardon does not restore them; to keep them, pause the machine instead.</p></Confirm>
+<Confirm bind:this={pardon} title="Pardon {name}?" act="Pardon machine" danger={() => act('pardon')} {problem}><p>The machine can receive work again and its strikes are cleared. Its earlier votes stay void.</p></Confirm>
 <dialog bind:this={rename} aria-label="Rename {name}">
   <form class="stack" onsubmit={renamed}>
     <label class="stack tight">Label <input bind:value={label} maxlength="96" dir="auto" autocomplete="off" /></label>

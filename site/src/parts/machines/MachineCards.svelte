@@ -2,7 +2,7 @@
   // A small pool: a card a machine, with what it does and gave.
   import type { Schemas } from '../../lib/api.ts';
   import { counted, rate, short } from '../../lib/format.ts';
-  import { machine_state, without_job } from '../../lib/words.ts';
+  import { machine_standing, without_job } from '../../lib/words.ts';
   import Shape from '../display/Shape.svelte';
   let { machines }: { machines: Schemas['Machine'][] } = $props();
 
@@ -13,7 +13,7 @@
   {#each machines as machine (machine.machine)}
     <li>
       <a href="/machines/{machine.machine}">
-        <span class="row"><Shape of={machine.state} />{#if machine.host}<bdi class="strong cut" title={short(machine.machine)}>{machine.host}</bdi>{:else}<span class="mono strong">{short(machine.machine)}</span>{/if}<span class="second small-text">{machine_state(machine.state)}</span></span>
+        <span class="row"><Shape of={machine.state} />{#if machine.host}<bdi class="strong cut" title={short(machine.machine)}>{machine.host}</bdi>{:else}<span class="mono strong">{short(machine.machine)}</span>{/if}<span class="second small-text">{machine_standing(machine)}</span></span>
         <span class="does" title={does(machine)}>{does(machine)}</span>
         <span class="caption">{machine.items_per_s ? `${rate(machine.items_per_s)} items/s` : machine.items_day ? `${counted(machine.items_day, 'item')} in 24 hours` : machine.stores === 'yes' && machine.state !== 'storing' ? 'also holds job records' : ' '}</span>
       </a>

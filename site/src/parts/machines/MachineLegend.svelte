@@ -5,12 +5,12 @@
   import { machine_state } from '../../lib/words.ts';
   import Shape from '../display/Shape.svelte';
   let { counts }: { counts: Schemas['MachineCounts'] } = $props();
-  const states = ['computing', 'storing', 'idle', 'coordinating', 'quarantined', 'away'] as const;
+  const states = ['computing', 'storing', 'idle', 'paused', 'coordinating', 'quarantined', 'away'] as const;
 </script>
 
 <ul class="plain-list">
-  {#each states.filter((state) => counts[state] > 0) as state (state)}
-    <li><a href="/machines?state={state}"><Shape of={state} />{machine_state(state)} <strong>{count(counts[state])}</strong></a></li>
+  {#each states.filter((state) => (counts[state] ?? 0) > 0) as state (state)}
+    <li><a href="/machines?state={state}"><Shape of={state} />{machine_state(state)} <strong>{count(counts[state] ?? 0)}</strong></a></li>
   {/each}
 </ul>
 

@@ -2,7 +2,7 @@
   import type { Schemas } from '../../lib/api.ts';
   import { count, kNone, short } from '../../lib/format.ts';
   import { task_names } from '../../lib/task_tree.ts';
-  import { hardware, machine_state, run_path, without_job } from '../../lib/words.ts';
+  import { hardware, machine_standing, run_path, without_job } from '../../lib/words.ts';
   import Definition from '../display/Definition.svelte';
   import StateWord from './StateWord.svelte';
   let { machines }: { machines: Schemas['Machine'][] } = $props();
@@ -20,7 +20,7 @@
     {#each machines as machine (machine.machine)}
       <tr>
         <td><a class="mono" href="/machines/{machine.machine}" data-row>{short(machine.machine)}</a>{#if machine.host}{' '}<bdi class="host">{machine.host}</bdi>{/if}{#if machine.label}{' '}<span class="second" dir="auto">{machine.label}</span>{/if}</td>
-        <td><StateWord of={machine.state} word={machine_state(machine.state) + (machine.leaving ? ', leaving' : machine.paused ? ', paused' : '')} /></td>
+        <td><StateWord of={machine.state} word={machine_standing(machine)} /></td>
         <td class="what"><span class="sentence second">{#if machine.job}<a href={run_path(machine.job.job, machine.job.run)}><bdi>{machine.job.label ?? machine.job.model}</bdi></a> {task_names(machine.job)}{:else}{without_job(machine)}{/if}</span></td>
         <td class="right day">{machine.items_day === undefined ? kNone : count(machine.items_day)}</td>
         <td class="right wide">{count(machine.agreed)}</td>

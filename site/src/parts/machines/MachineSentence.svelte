@@ -13,7 +13,7 @@
 {#snippet until()}{#if machine.paused_until_ms === undefined}until it is resumed{:else}until <When ms={machine.paused_until_ms} how="local" />{/if}{/snippet}
 
 {#if is_paused && !has_other_cause}
-  Paused {@render until()}: it computes nothing{machine.stores === 'no' ? '' : ', but keeps its job records'}
+  Paused {@render until()}: it {machine.state === 'coordinating' ? 'takes no job' : 'computes nothing'}{machine.stores === 'no' ? '' : ', but keeps its job records'}
 {:else}
   {capital(machine_state(machine.state))}{#if machine.leaving && machine.state !== 'removed'}, leaving{:else if is_paused}, paused {@render until()}{/if}{#if machine.job}: evaluating <a href={run_path(machine.job.job, machine.job.run)}><bdi>{machine.job.label ?? machine.job.model}</bdi></a> on {task_names(machine.job)}{:else}: {without_job(machine)}{/if}
 {/if}

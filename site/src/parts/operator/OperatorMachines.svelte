@@ -4,7 +4,7 @@
   import { count, kNone, rate, short } from '../../lib/format.ts';
   import { listen } from '../../lib/live.svelte.ts';
   import { resource } from '../../lib/resource.svelte.ts';
-  import { machine_state } from '../../lib/words.ts';
+  import { machine_standing } from '../../lib/words.ts';
   import { place, with_query } from '../../lib/router.svelte.ts';
   import Definition from '../display/Definition.svelte';
   import Empty from '../display/Empty.svelte';
@@ -47,7 +47,7 @@
               <tr>
                 <td><a class="mono" href="/machines/{machine.machine}" data-row>{short(machine.machine)}</a>{#if machine.host}<br /><bdi class="host">{machine.host}</bdi>{/if}{#if machine.label}<br /><span class="second" dir="auto">{machine.label}</span>{/if}</td>
                 <td class="mid"><span class="owner cut" dir="auto" title={machine.owner?.name}>{machine.owner?.name ?? kNone}</span></td>
-                <td><StateWord of={machine.state} word={machine.leaving ? 'leaving' : machine_state(machine.state) + (machine.paused ? ', paused' : '')} />{#if machine.state === 'quarantined'}<br /><span class="second reason">{machine.reason}</span>{/if}</td>
+                <td><StateWord of={machine.state} word={machine_standing(machine)} />{#if machine.state === 'quarantined'}<br /><span class="second reason">{machine.reason}</span>{/if}</td>
                 <td class="right widest">{machine.items_per_s ? rate(machine.items_per_s) : kNone}</td><td class="right wide">{machine.items_day === undefined ? kNone : count(machine.items_day)}</td><td class="right wide">{count(machine.agreed)}</td><td class="right mid">{machine.strikes}</td>
                 <td class="wide">{#if machine.last_seen_ms}<When ms={machine.last_seen_ms} />{:else}{kNone}{/if}</td><td class="wide">{machine.version}</td>
                 <td class="widest"><span class="class cut" title={machine.class}>{machine.class?.replace('approximate-', '') || kNone}</span></td>

@@ -11,10 +11,10 @@
   import Secret from '../controls/Secret.svelte';
   import Shown from '../display/Shown.svelte';
   import When from '../display/When.svelte';
-  // One that lets nobody in any more may have let somebody in, who goes when it is revoked.
+  import { token_state } from '../../lib/words.ts';
   const all = $derived(place.query.get('all') === 'true');
   const page = resource((signal) => GET('/operator/tokens', { params: { query: { all: all || undefined, cursor: place.query.get('cursor') ?? undefined } }, signal }));
-  let role = $state<'worker' | 'coordinator' | 'researcher'>('worker'), owner = $state(''), uses = $state('1'), hours = $state('24');
+  let role = $state<'worker' | 'coordinator' | 'researcher'>('worker'), owner = $state(''), name = $state(''), uses = $state('1'), hours = $state('24');
   let made = $state.raw<Schemas['NewJoinToken'] | null>(null);
   let meant = $state.raw<Schemas['JoinToken'] | null>(null);
   let confirm = $state<Confirm>();
@@ -23,7 +23,7 @@
 
   async function make(event: SubmitEvent & { currentTarget: HTMLFormElement }) {
     event.preventDefault();
-    const got = await form.send(event.currentTarget, { uses: whole(uses), hours: whole(hours) }, () => answer(POST('/operator/tokens', { body: { role, owner: owner.trim(), uses: Number(uses), hours: Number(hours) } })));
+    const got = await form.send(event.currentTarget, { uses: whole(uses), hours: whole(hours) }, () => answer(POST('/operator/tokens', { body: { role, owner: owner.trim(), name: name.trim(), uses: Number(uses), hours: Number(hours) } })));
     if (got === null || got === true) return;
     made = got;
     void page.load();
@@ -45,6 +45,7 @@
   <form class="make" onsubmit={make} novalidate>
     <div class="pick"><label for="role">Role</label><select id="role" bind:value={role}><option value="worker">worker</option><option value="coordinator">coordinator</option><option value="researcher">researcher</option></select></div>
     <Field label="Owner" bind:value={owner} problem={form.wrong('owner')} maxlength={96} autocomplete="off" dir="auto" />
+    <Field label="Name" bind:value={name} problem={form.wrong('name')} maxlength={64} autocomplete="off" dir="auto" />
     <Field label="Uses (0 = unlimited)" bind:value={uses} problem={form.wrong('uses')} inputmode="numeric" />
     <Field label="Valid for (hours)" bind:value={hours} problem={form.wrong('hours')} inputmode="numeric" />
     <button disabled={form.is_busy}>Create token</button>
@@ -60,13 +61,14 @@
       {#if data.items.length === 0}<p class="second">{all ? 'There are no tokens yet.' : 'There are no active tokens.'}</p>
       {:else}
         <table class="table">
-          <thead><tr><th>Token</th><th>Role</th><th class="wide">Owner</th><th class="right">Used</th><th class="wide">Created</th><th>Expires</th><th><span class="visually-hidden">Revoke</span></th></tr></thead>
+          <thead><tr><th>Token</th><th>Owner</th><th class="right wide">Used</th><th class="wide">Created</th><th>State</th><th><span class="visually-hidden">Revoke</span></th></tr></thead>
           <tbody>
             {#each data.items as token (token.id)}
               <tr>
-                <td><a class="mono" href="/operator/audit?target={token.id}">{token.prefix}…</a></td><td class="whole-words">{token.role}{#if token.owner}<bdi class="narrow second cut">{token.owner.name}</bdi>{/if}</td><td class="wide" dir="auto">{token.owner?.name ?? kNone}</td><td class="right">{token.used}{token.uses === 0 ? '' : ` of ${token.uses}`}</td><td class="wide"><When ms={token.created_at_ms} /></td>
-                <td>{#if token.state === 'open'}<When ms={token.expires_at_ms} how="ahead" />{:else}{token.state}{/if}</td>
-                <td>{#if token.revoked_at_ms === null}<button class="small" onclick={() => ask(token)}>Revoke<span class="visually-hidden"> {token.prefix}</span></button>{/if}</td>
+                <td>{#if token.name}<bdi class="strong line">{token.name}</bdi>{/if}<a class="mono prefix" href="/operator/audit?target={token.id}">{token.prefix}…</a></td>
+                <td><bdi class="line">{token.owner?.name ?? kNone}</bdi><span class="caption">{token.role}</span></td><td class="right wide">{token.used}{token.uses === 0 ? '' : ` of ${token.uses}`}</td><td class="wide"><When ms={token.created_at_ms} /></td>
+                <td>{token_state(token)}{#if token.state === 'open'}<span class="caption line">expires <When ms={token.expires_at_ms} how="ahead" /></span>{/if}</td>
+                <td class="right">{#if token.revoked_at_ms === null}<button class="small" onclick={() => ask(token)}>Revoke<span class="visually-hidden"> {token.prefix}</span></button>{/if}</td>
               </tr>
             {/each}
           </tbody>
@@ -79,9 +81,10 @@
 <Confirm bind:this={confirm} title="Revoke {meant?.prefix ?? ''}…?" act="Revoke token" danger={revoke} problem={revoking.says}><p>The token will stop working, and every machine or user that joined with it will lose access within seconds. It has been used {counted(meant?.used ?? 0, 'time')}.</p></Confirm>
 
 <style>
-  .make { display: grid; grid-template-columns: auto minmax(0, 2fr) minmax(0, 1fr) minmax(0, 1fr) auto; gap: 0.75rem; align-items: end }
+  .make { display: grid; grid-template-columns: auto minmax(0, 2fr) minmax(0, 2fr) minmax(0, 1fr) minmax(0, 1fr) auto; gap: 0.75rem; align-items: end }
   .pick { display: flex; flex-direction: column; gap: 0.25rem; min-width: 0 }
   @media (max-width: 1023px) { .make { grid-template-columns: minmax(0, 1fr) } }
-  .narrow { display: none }
-  @media (max-width: 639px) { .wide { display: none } .narrow { display: block; max-width: 4.5rem } }
+  .line { display: block }
+  .prefix { display: inline-block; min-height: 1.5rem; overflow-wrap: anywhere }
+  @media (max-width: 639px) { .wide { display: none } .table { table-layout: fixed } th:last-child { width: 4.75rem } td { overflow-wrap: anywhere } }
 </style>

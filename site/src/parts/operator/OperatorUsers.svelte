@@ -72,8 +72,8 @@
                   {:else if user.email_pending}<button class="small" onclick={() => ask(user, 'confirm', 'Confirm address', `The account’s address will become ${user.email_pending}.`)}>Confirm address</button>{/if}
                   {#if user.name !== session.user?.name}
                     {#if user.email_verified && user.disabled_at_ms === null}<button class="small" onclick={() => ask(user, 'reset', 'Create reset link', 'Anyone who opens the link within 1 hour can set this account’s password. Give it only to the account’s owner.')}>Create reset link</button>{/if}
-                    {#if user.disabled_at_ms === null}<button class="small" onclick={() => ask(user, { disabled: true }, 'Disable', 'This user will be signed out on all devices and cannot sign in again. Their machines stay in the pool.')}>Disable</button>
-                    {:else}<button class="small" onclick={() => ask(user, { disabled: false }, 'Enable', 'This user will be able to sign in again.')}>Enable</button>{/if}
+                    {#if user.disabled_at_ms === null}<button class="small" onclick={() => ask(user, { disabled: true }, 'Disable', 'This user will be signed out on all devices and cannot sign in. Their tokens, logins and run links are suspended until you enable the account. Their machines stay in the pool.')}>Disable</button>
+                    {:else}<button class="small" onclick={() => ask(user, { disabled: false }, 'Enable', 'This user will be able to sign in again, and their tokens, logins and run links will work again.')}>Enable</button>{/if}
                     {#each kRoles as { role, act, says } (role)}{#if role !== user.role}<button class="small" onclick={() => ask(user, { role }, act, says)}>{act}</button>{/if}{/each}
                   {/if}
                 </div></td>

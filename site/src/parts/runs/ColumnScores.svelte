@@ -26,7 +26,7 @@
     {:else if group_by !== undefined}
       <Shown of={scores} what="The table of scores">
         {#snippet children(data)}
-          <ValueScores heading={data.column} measure={data} items={data.items} />
+          <ValueScores heading={data.column} grouping={{ column: group_by ?? data.column }} measure={data} items={data.items} />
           <p class="caption">By <bdi>{metric(data.metric, data.filter)}</bdi>.</p>
         {/snippet}
       </Shown>

@@ -6,9 +6,12 @@ import { kByLmEval } from './verdict.ts';
 
 interface Run { job: string; run: number }
 
+// In the address of a comparison, it puts the answers before the table of the summary.
+export const kAnswersFirst = { view: 'answers' };
+
 // The list of the questions that exactly one of two runs gets right. `by` is null for the leading verdict.
 export function changed_path(a: Run, b: Run, task: string, by: string | null = null): string {
-  const query = new URLSearchParams({ a: run_word(a.job, a.run), b: run_word(b.job, b.run), task, only: 'changed', ...(by !== null && { by }) });
+  const query = new URLSearchParams({ a: run_word(a.job, a.run), b: run_word(b.job, b.run), task, only: 'changed', ...kAnswersFirst, ...(by !== null && { by }) });
   return `/compare?${query.toString()}`;
 }
 

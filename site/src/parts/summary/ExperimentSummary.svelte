@@ -4,7 +4,7 @@
   import { type Snippet, untrack } from 'svelte';
   import { GET } from '../../lib/api.ts';
   import { resource } from '../../lib/resource.svelte.ts';
-  import { place } from '../../lib/router.svelte.ts';
+  import { go, place, with_query } from '../../lib/router.svelte.ts';
   import Missing from '../display/Missing.svelte';
   import Shown from '../display/Shown.svelte';
   import { verdict_of } from '../scores/verdict.ts';
@@ -32,6 +32,6 @@
     {#if ungrouped}
       {#if is_grouped}<SummaryPlot summary={data} answers={answers_path} />{/if}
       {@render controls()}
-    {:else if data.tasks.length > 0 || is_foreign}<SummaryPlot summary={data} answers={answers_path} {controls} />{/if}
+    {:else if data.tasks.length > 0 || is_foreign}<SummaryPlot summary={data} answers={answers_path} task={place.query.get('row')} ontask={(row) => go(with_query({ row }, true), { replace: true })} {controls} />{/if}
   {/snippet}
 </Shown>

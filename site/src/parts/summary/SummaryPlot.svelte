@@ -4,25 +4,27 @@
   import { SvelteSet } from 'svelte/reactivity';
   import type { Schemas } from '../../lib/api.ts';
   import { count, counted } from '../../lib/format.ts';
+  import { metric } from '../../lib/words.ts';
   import AxisLine from '../scores/AxisLine.svelte';
   import Interval from '../scores/Interval.svelte';
   import Notes from '../scores/Notes.svelte';
   import { kMaxModelsPerTask, type Line, summary_axis, summary_blocks, summary_rows } from './summary_lines.ts';
-  // `answers` is the address of a line's answers, if it has any.
-  let { summary, answers, onopen, controls }: { summary: Schemas['Summary']; answers: (line: Line) => string | undefined; onopen?: (task: string) => void; controls?: Snippet } = $props();
+  import Verdicts from './Verdicts.svelte';
+  // `answers` is the address of a line's answers, if it has any. `task` names the row that is shown if there is room for only one.
+  interface Props { summary: Schemas['Summary']; answers: (line: Line) => string | undefined; onopen?: (line: Line) => void; task?: string | null; ontask?: (task: string) => void; has_verdicts?: boolean; controls?: Snippet }
+  let { summary, answers, onopen, task = null, ontask, has_verdicts = true, controls }: Props = $props();
 
   const kWords = { unclear: '', better: 'better', worse: 'worse', mixed: 'changed' };
   const models = $derived(summary.models), all = $derived(summary_rows(summary));
   const are_many = $derived(models.length > kMaxModelsPerTask), has_changes = $derived(models.length > 1);
-  let chosen = $state<number>();
-  const grouped = $derived(all.findIndex((row) => row.group_by?.length));
-  const shown = $derived(chosen ?? (grouped >= 0 ? grouped : summary.mean ? all.length - 1 : 0));
+  const chosen = $derived(all.findIndex((row) => row.task === task));
+  const shown = $derived(chosen >= 0 ? chosen : (summary.leading_row ?? 0));
   const expanded = new SvelteSet<string>();
   const blocks = $derived(summary_blocks(are_many ? all.slice(shown, shown + 1) : all, (...key) => expanded.has(JSON.stringify(key))));
   const lines = $derived(blocks.flatMap((block) => block.lines)), axis = $derived(summary_axis(lines));
   const has_losses = $derived(lines.some(({ cell }) => cell.change?.loss)), has_intervals = $derived(lines.some(({ cell }) => cell.interval));
   const column_count = $derived(2 + (has_changes ? 4 : Number(has_intervals)) + Number(models.length > 2) + Number(has_losses));
-  const score_of = ({ cells }: Line, model: number) => cells[model]!.text || models[model]!.state.replace('done', 'none');
+  const score_of = ({ row, cells }: Line, model: number) => (cells[model]!.text && cells[model]!.text + (row.is_share && !has_changes ? '%' : '')) || models[model]!.state.replace('done', 'none');
 </script>
 
 {#snippet breakable(text: string)}{#each text.split(/(?<=[_/=>(])/) as part, i (i)}{#if i > 0}<wbr />{/if}{part}{/each}{/snippet}
@@ -30,15 +32,15 @@
 {#snippet remark({ cells }: Line, model: number)}{#if cells[model]!.remark}<span class="caption remark" dir="auto">{@render breakable(cells[model]!.remark)}</span>{/if}{/snippet}
 
 {#snippet opener(line: Line, text: string)}
-  {@const href = line.row.metric === '' || line.group ? undefined : answers(line)}
-  {#if href === undefined}<bdi>{@render breakable(text)}</bdi>{:else}<a {href} dir="auto" data-row onclick={() => onopen?.(line.row.task)}>{@render breakable(text)}</a>{/if}
+  {@const href = line.row.metric === '' ? undefined : answers(line)}
+  {#if href === undefined}<bdi>{@render breakable(text)}</bdi>{:else}<a {href} dir="auto" data-row onclick={() => onopen?.(line)}>{@render breakable(text)}</a>{/if}
 {/snippet}
 
 <section class="card stack tight" aria-label="Summary">
-  {#each summary.verdicts as { text, trend }, index (index)}<p class={['verdict', trend]}><bdi>{text}</bdi></p>{/each}
+  {#if has_verdicts}<Verdicts verdicts={summary.verdicts} />{/if}
   <Notes notes={summary.warnings} title="Warnings" />
   {#if are_many && all.length > 1}
-    <p><select aria-label="Task of the summary" bind:value={() => shown, (index) => (chosen = index)}>{#each all as { task }, index (index)}<option value={index}>{task}</option>{/each}</select></p>
+    <p><select aria-label="Task of the summary" bind:value={() => shown, (index) => ontask?.(all[index]!.task)}>{#each all as row, index (index)}<option value={index}>{row.task}</option>{/each}</select></p>
   {/if}
   <table class="table">
     <thead>
@@ -66,10 +68,11 @@
               <th scope="row" {rowspan} class:group>
                 {#if group}
                   {#if row.group_by!.length > 1}<bdi class="second">{grouping!.column}</bdi>:{/if}
-                  <span class="value" dir="auto" class:roomy={!has_changes} class:second={group.value === ''}>{@render breakable(group.value || '(empty)')}</span> <span class="caption">{counted(group.questions, 'question')}</span>
+                  <span class="value" dir="auto" class:roomy={!has_changes} class:second={group.value === ''}>{#if models.length > 2}{@render breakable(group.value || '(empty)')}{:else}{@render opener(line, group.value || '(empty)')}{/if}</span> <span class="caption">{counted(group.questions, 'question')}</span>
                   {#if !has_changes}{@render remark(line, 0)}{/if}
                 {:else}
                   {#if models.length > 2}<bdi>{@render breakable(label)}</bdi>{:else}{@render opener(line, label)}{/if}
+                  {#if !has_changes && row.metric !== ''}<span class="caption">{metric(row.metric.split(',')[0]!)}</span>{/if}
                   {#if row.group_by?.length === 1}<span class="caption">by <bdi>{row.group_by[0]!.column}</bdi></span>{/if}
                 {/if}
               </th>
@@ -78,7 +81,7 @@
             {#if models.length > 2}<th scope="row">{@render opener(line, models[model]!.name)}</th>{/if}
             <td class="right">{score_of(line, model)}{#if has_changes}{@render remark(line, model)}{/if}</td>
             {#if has_changes}
-              <td class={['right', change?.trend]}>{kWords[change?.trend ?? 'unclear']} {change?.text}<span class="caption narrow">{change?.interval?.text}</span></td>
+              <td class={['right', change?.trend]}>{kWords[change?.trend ?? 'unclear']} {change?.text}{change?.may_be_chance ? '†' : ''}<span class="caption narrow">{change?.interval?.text}</span></td>
               <td class={['plot', 'wide', change?.trend]}>{#if plot}<Interval {axis} {...plot} height={32} zero />{/if}</td>
               <td class="right wide second">{change?.interval?.text}</td>
             {:else if has_intervals}<td class="right second">{interval?.text}</td>{/if}
@@ -97,13 +100,12 @@
     </tbody>
   </table>
   <div class="row">
-    <p class="caption grow" dir="auto">{summary.caption}{#if summary.is_complete === false}&nbsp;These are the first model and the latest ones; <code>muster results</code> has all.{/if}</p>
+    <p class="caption grow" dir="auto">{summary.caption}{#if lines.some(({ cell }) => cell.change?.may_be_chance)}&nbsp;† The interval excludes 0, but among this many tests that may be chance.{/if}{#if summary.is_complete === false}&nbsp;These are the first model and the latest ones; <code>muster results</code> has all.{/if}</p>
     {@render controls?.()}
   </div>
 </section>
 
 <style>
-  .verdict { font-size: var(--size-17); font-weight: 600; max-width: 110ch }
   .table th { white-space: normal }
   .table thead th { vertical-align: bottom }
   .table tbody :is(th, td) { vertical-align: top; padding-block: 0.25rem; line-height: 1.5rem; font-weight: 400 }

@@ -9,7 +9,7 @@ export type Row = Schemas['SummaryRow'];
 export type Grouping = NonNullable<Row['group_by']>[number];
 
 // `cells` are those of the task, or of one of its groups. `plot` is in points for a share, and null for a score on another scale than the plot's.
-export interface Line { row: Row; group?: Grouping['values'][number]; cells: Cell[]; model: number; cell: Cell; plot: { value: number; interval: Axis | null } | null }
+export interface Line { row: Row; grouping?: Grouping; group?: Grouping['values'][number]; cells: Cell[]; model: number; cell: Cell; plot: { value: number; interval: Axis | null } | null }
 // The lines of a task, or those of the groups by one column.
 export interface Block { row: Row; grouping?: Grouping; lines: Line[]; is_cut: boolean }
 
@@ -36,7 +36,7 @@ export function summary_blocks(rows: Row[], is_expanded: (task: string, column: 
     const has_plot = row.is_share || rows.length === 1;
     return [{ row, lines: lines_of(row, has_plot), is_cut: false }, ...(row.group_by ?? []).map((grouping) => {
       const values = grouping.values.slice(0, is_expanded(row.task, grouping.column) ? undefined : grouping.shown);
-      return { row, grouping, lines: values.flatMap((group) => lines_of(row, has_plot, group)), is_cut: values.length < grouping.values.length };
+      return { row, grouping, lines: values.flatMap((group) => lines_of(row, has_plot, group).map((line) => ({ ...line, grouping }))), is_cut: values.length < grouping.values.length };
     })];
   });
 }

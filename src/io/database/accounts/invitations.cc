@@ -95,7 +95,7 @@ Result<Invitations::Created> Invitations::create(const std::string& email, Perso
                   std::to_string(kMaxOpen) + " invitations are already open; revoke one first");
     }
     Created created{{drawn_id(), email, role, asker.now_ms, asker.now_ms + kLifetimeMs},
-                    "/register?invitation=" + token,
+                    "/register#invitation=" + token,
                     is_mailer_running(sql, asker.now_ms)};
     insert_invitation(sql, created.invitation, token);
     if (created.is_emailed) post_invitation(sql, created, asker);

@@ -31,7 +31,7 @@ void post_link(soci::session& sql, Purpose purpose, const Person& person, const 
   post_mail(sql, {.kind = is_reset ? "reset" : "verify",
                   .address = email,
                   .data = {{"name", person.name},
-                           {"link", (is_reset ? "/reset?token=" : "/verify?token=") + word},
+                           {"link", (is_reset ? "/reset#token=" : "/verify#token=") + word},
                            {"expires_ms", asker.now_ms + lifetime_ms(purpose)}},
                   .now_ms = asker.now_ms});
 }
@@ -508,7 +508,7 @@ Result<std::string> People::create_reset_link(const std::string& id, const Asker
       return fail(Code::kUnsupported, person.name + " is not confirmed; confirm the account first");
     }
     note(sql, asker, "user.reset", person.name);
-    return "/reset?token=" +
+    return "/reset#token=" +
            insert_link(sql, Purpose::kReset, {person.id, person.email}, asker.now_ms);
   });
 }

@@ -15,6 +15,9 @@
 namespace muster::io {
 namespace {
 
+const std::string kMayBeUpload =
+    "NOT EXISTS (SELECT 1 FROM results AS r WHERE r.job = jobs.job AND r.run = jobs.run)";
+
 bool begins_an_id(const std::string& text) {
   return text.size() >= 4 && text.size() <= 16 && is_hex(text, text.size());
 }
@@ -94,9 +97,7 @@ Where where_of(const Archive::Filter& filter, const std::optional<Archive::Place
   if (!filter.model.empty()) where.add("model = :model", {filter.model});
   if (!filter.commit.empty()) where.add("commit_sha = :commit", {filter.commit});
   if (filter.hub_only) where.add("LENGTH(commit_sha) <> 64");
-  if (filter.may_be_upload)
-    where.add(
-        "NOT EXISTS (SELECT 1 FROM results AS r WHERE r.job = jobs.job AND r.run = jobs.run)");
+  if (filter.may_be_upload) where.add(kMayBeUpload);
   if (!filter.researcher.empty()) add_researcher(filter, where);
   if (!filter.task.empty()) {
     where.add(is_like("(',' || tasks || ',')", ":task"),
@@ -110,15 +111,19 @@ Where where_of(const Archive::Filter& filter, const std::optional<Archive::Place
   if (filter.shares) {
     // Digests of requests cannot decide: a chat template or another --limit changes them.
     where.add(
-        "EXISTS (SELECT 1 FROM item_marks there JOIN item_marks here ON there.task = here.task "
-        "WHERE there.job = "
-        "jobs.job AND there.run = jobs.run AND here.job = :job_of_shares AND here.run = " +
+        std::string("EXISTS (SELECT 1 FROM item_marks there JOIN item_marks here ON (there.task = "
+                    "here.task") +
+            (filter.or_uploads ? " OR (there.part = 0 AND here.part = 0 AND " + kMayBeUpload + ")"
+                               : "") +
+            ") WHERE there.job = "
+            "jobs.job AND there.run = jobs.run AND here.job = :job_of_shares AND here.run = " +
             std::to_string(filter.shares->number) +
             " AND (there.job <> here.job OR there.run <> here.run))",
         {filter.shares->job});
-    where.add(
-        "EXISTS (SELECT 1 FROM jobs WHERE job = :shared AND " + visible_to(filter.viewer) + ")",
-        {filter.shares->job});
+    wire::JobViewer member = filter.viewer;
+    member.is_visitor = false;  // Only the caller can tell whether a visitor has that run's link.
+    where.add("EXISTS (SELECT 1 FROM jobs WHERE job = :shared AND " + visible_to(member) + ")",
+              {filter.shares->job});
   }
   if (before) where.add(comes_before("accepted_ms, job, run", *before, "<"), {before->job});
   return where;
@@ -149,14 +154,20 @@ Result<std::vector<pb::JobRow>> Archive::runs(const Filter& filter,
       .map(without_timelines);
 }
 
-Result<std::vector<pb::JobRow>> Archive::runs_of(const std::string& job) {
-  return read<pb::JobRow>({"jobs", "job = :job", "run DESC", {job}, kMostRuns})
-      .map(without_timelines);
+Result<std::vector<pb::JobRow>> Archive::runs_of(const std::string& job,
+                                                 const wire::JobViewer& viewer) {
+  MUSTER_TRY(auto rows, read<pb::JobRow>({"jobs", "job = :job", "run DESC", {job}, kMostRuns}));
+  std::erase_if(rows, [&](const pb::JobRow& row) { return !wire::may_see(viewer, row); });
+  return without_timelines(std::move(rows));
 }
 
 Result<std::optional<pb::JobRow>> Archive::run(const std::string& job,
                                                std::optional<uint32_t> number,
                                                const wire::JobViewer& viewer) {
+  if (viewer.has_link) {
+    MUSTER_TRY(auto linked, run(job, number));
+    if (linked && wire::may_see(viewer, *linked)) return linked;
+  }
   const std::string where =
       " AND " + visible_to(viewer) + (number ? " AND run = " + std::to_string(*number) : "");
   MUSTER_TRY(auto rows, read<pb::JobRow>({"jobs", "job = :job" + where, "run DESC", {job}, 1}));
@@ -201,12 +212,12 @@ Result<std::vector<Archive::Model>> Archive::models(const std::string& text,
   return models;
 }
 
-Result<std::vector<Archive::Count>> Archive::count_runs() {
+Result<std::vector<Archive::Count>> Archive::count_runs(const wire::JobViewer& viewer) {
   std::vector<Count> counts;
   MUSTER_TRY_STATUS(connection_.ask([&](Connection& connection) -> Status {
     std::vector<std::string> states(pb::JobState_ARRAYSIZE);
     std::vector<long long> runs(pb::JobState_ARRAYSIZE);  // SOCI cuts both to what there is.
-    connection.session() << "SELECT state, COUNT(*) FROM jobs WHERE " + visible_to({}) +
+    connection.session() << "SELECT state, COUNT(*) FROM jobs WHERE " + visible_to(viewer) +
                                 " GROUP BY state ORDER BY state",
         soci::into(states), soci::into(runs);
     counts.clear();
@@ -216,8 +227,9 @@ Result<std::vector<Archive::Count>> Archive::count_runs() {
   return counts;
 }
 
-Result<std::vector<pb::JobRow>> Archive::done_runs(const Place& after, size_t most) {
-  const std::string where = "state = 'done' AND " + visible_to({}) + " AND " +
+Result<std::vector<pb::JobRow>> Archive::done_runs(const Place& after, size_t most,
+                                                   const wire::JobViewer& viewer) {
+  const std::string where = "state = 'done' AND " + visible_to(viewer) + " AND " +
                             comes_before("ended_ms, job, run", after, ">");
   return read<pb::JobRow>({"jobs", where, "ended_ms, job, run", {after.job}, most})
       .map(without_timelines);

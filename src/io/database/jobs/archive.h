@@ -20,9 +20,9 @@ namespace muster::io {
 // What a pool's database tells people: pages of rows that the server wrote, never all of them.
 // Reads only, beside the server.
 //
-// A call that takes a viewer finds only the jobs that this viewer may see; by default those are the
-// public ones. Calls about the parts of one run do not check, so find the run first.
-// Lists of runs omit the timelines; run() includes it.
+// A call that takes a viewer finds only the jobs that this viewer may see; by default those that
+// are not private. Only run() and runs_of() follow a visitor's links. Calls about the parts of one
+// run do not check, so find the run first. Lists of runs omit the timelines; run() includes it.
 //
 // Errors are SharedConnection's; kDisk, too: a row cannot be read. Thread-safe.
 class Archive {
@@ -46,7 +46,8 @@ class Archive {
     std::string researcher;           // Whose it is.
     std::string text;                 // In the model's or the run's name, or begins the id.
     std::string machine;              // That answered some item of it.
-    std::optional<Place> shares;      // Another run than this, that was asked some of the same.
+    std::optional<Place> shares;      // Another run than this, with a task of the same name.
+    bool or_uploads = false;          // With `shares`: also any other run that may be an upload.
     wire::JobViewer viewer;
     bool hub_only = false;     // Excludes directories, whose names anyone can choose.
     bool is_abridged = false;  // Jobs with many tasks come as wire::abridged() rows.
@@ -61,7 +62,7 @@ class Archive {
   Result<std::vector<pb::JobRow>> runs(const Filter& filter, const std::optional<Place>& before,
                                        size_t most);
   // Of one job, the latest first, kMostRuns of them.
-  Result<std::vector<pb::JobRow>> runs_of(const std::string& job);
+  Result<std::vector<pb::JobRow>> runs_of(const std::string& job, const wire::JobViewer& viewer);
   // Without a number the latest. None: there is no such run.
   Result<std::optional<pb::JobRow>> run(const std::string& job, std::optional<uint32_t> number,
                                         const wire::JobViewer& viewer = {});
@@ -82,9 +83,10 @@ class Archive {
     std::string state;
     int64_t runs = 0;
   };
-  Result<std::vector<Count>> count_runs();  // Public ones.
-  // Public done ones that ended behind `after`, in order of that.
-  Result<std::vector<pb::JobRow>> done_runs(const Place& after, size_t most);
+  Result<std::vector<Count>> count_runs(const wire::JobViewer& viewer = {});
+  // Done ones that ended behind `after`, in order of that.
+  Result<std::vector<pb::JobRow>> done_runs(const Place& after, size_t most,
+                                            const wire::JobViewer& viewer = {});
   // Changes when the votes of a run that was done before are recounted (recount.h).
   Result<int64_t> recount_revision();
   // The latest first, of those below this number.

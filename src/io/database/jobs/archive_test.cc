@@ -78,7 +78,7 @@ TEST_P(ArchiveTest, ListsTheLatestFirstAPageAtATime) {
   EXPECT_THAT(names(archive_->runs({}, {}, 2)), ElementsAre("aa.2", "cc.1"));
   EXPECT_THAT(names(archive_->runs({}, Archive::Place{20, "cc", 1}, kAll)),
               ElementsAre("bb.1", "aa.1"));
-  EXPECT_THAT(names(archive_->runs_of("aa")), ElementsAre("aa.2", "aa.1"));
+  EXPECT_THAT(names(archive_->runs_of("aa", {})), ElementsAre("aa.2", "aa.1"));
 }
 
 TEST_P(ArchiveTest, FiltersByStateModelTaskAndText) {

@@ -67,6 +67,8 @@ void erase_run(Connection& connection, const pb::JobRow& run) {
     sql << "DELETE FROM " << table << where_run_is(run), soci::use(run.job());
     connection.got_on();
   }
+  sql << "DELETE FROM lab_runs WHERE lab_job = :job AND lab_run = " << run.run(),
+      soci::use(run.job());
   sql << "DELETE FROM run_voters" << where_run_is(run) << " AND revoked = 0", soci::use(run.job());
   erase_answers(sql, run);
   connection.got_on();

@@ -5,7 +5,9 @@
 #include "identity/token.h"
 #include "io/database/schema/message_text.h"
 #include "io/database/schema/person_keys.h"
+#include "wire/most_asked.h"
 #include "wire/pool_role.h"
+#include "wire/records/token_access.h"
 
 namespace muster::io {
 namespace {
@@ -31,14 +33,18 @@ Result<std::vector<pb::TokenRow>> TokenArchive::read(const std::string& where,
   return connection_.read([&](soci::session& sql) -> Result<std::vector<pb::TokenRow>> {
     std::vector<pb::TokenRow> rows;
     std::string text;
-    auto query = (sql.prepare << "SELECT row FROM join_tokens WHERE " << where << behind
-                              << " ORDER BY created_ms DESC, token DESC LIMIT " << most);
+    long long disabled_owners = 0;
+    auto query =
+        (sql.prepare << "SELECT row, (SELECT COUNT(*) FROM users WHERE name_key = owner AND "
+                        "disabled_ms <> 0) FROM join_tokens WHERE "
+                     << where << behind << " ORDER BY created_ms DESC, token DESC LIMIT " << most);
     for (const std::string& value : values) query, soci::use(value);
     if (before) query, soci::use(place);
-    soci::statement statement = (query, soci::into(text));
+    soci::statement statement = (query, soci::into(text), soci::into(disabled_owners));
     statement.execute();
     while (statement.fetch()) {
       MUSTER_TRY(auto row, to_row(text));
+      row.set_is_suspended(disabled_owners > 0);
       rows.push_back(std::move(row));
     }
     return rows;
@@ -55,11 +61,18 @@ Result<std::vector<pb::TokenRow>> TokenArchive::list(const std::string& owner, p
 Result<std::vector<pb::TokenRow>> TokenArchive::list_all(std::optional<int64_t> good_ms,
                                                          const std::optional<Place>& before,
                                                          size_t most) {
-  const std::string where = good_ms
-                                ? "revoked_ms = 0 AND (uses = 0 OR used < uses) AND expires_ms > " +
-                                      std::to_string(*good_ms)
-                                : "1 = 1";
+  const std::string where =
+      good_ms ? "revoked_ms = 0 AND (used > 0 OR expires_ms > " + std::to_string(*good_ms) + ")"
+              : "1 = 1";
   return read(where, {}, before, most);
+}
+
+Result<std::vector<std::string>> TokenArchive::unrevoked_ids(const std::string& owner) {
+  MUSTER_TRY(const auto rows, read("owner = :owner AND revoked_ms = 0", {key_of(owner)},
+                                   std::nullopt, wire::kMostPoolTokens));
+  std::vector<std::string> ids;
+  for (const pb::TokenRow& row : rows) ids.push_back(row.id());
+  return ids;
 }
 
 Result<int64_t> TokenArchive::count_used(const std::string& owner) {
@@ -73,22 +86,16 @@ Result<int64_t> TokenArchive::count_used(const std::string& owner) {
 }
 
 Result<std::optional<pb::TokenRow>> TokenArchive::find(const std::string& id) {
-  return connection_.read([&](soci::session& sql) -> Result<std::optional<pb::TokenRow>> {
-    std::string text;
-    sql << "SELECT row FROM join_tokens WHERE token = :id", soci::use(id), soci::into(text);
-    if (!sql.got_data()) return std::optional<pb::TokenRow>();
-    MUSTER_TRY(auto row, to_row(text));
-    return std::optional(std::move(row));
-  });
+  MUSTER_TRY(auto rows, read("token = :id", {id}, std::nullopt, 1));
+  return rows.empty() ? std::nullopt : std::optional(std::move(rows.front()));
 }
 
 Result<std::optional<pb::TokenRow>> TokenArchive::find_good(std::string_view word, int64_t now_ms) {
   const auto token = identity::Token::parse(word);
   if (!token) return std::optional<pb::TokenRow>();
   MUSTER_TRY(auto row, find(token->id));
-  const bool is_good = row && row->hash() == token->hash().view() && row->revoked_at_ms() == 0 &&
-                       row->expires_at_ms() > now_ms &&
-                       (row->uses() == 0 || row->used() < row->uses());
+  const bool is_good =
+      row && row->hash() == token->hash().view() && wire::admits_more(*row, now_ms);
   if (!is_good) return std::optional<pb::TokenRow>();
   return row;
 }

@@ -30,10 +30,12 @@ class TokenArchive {
   // Those of an owner for this role, the newest first.
   Result<std::vector<pb::TokenRow>> list(const std::string& owner, pb::PoolRole role,
                                          const std::optional<Place>& before, size_t most);
-  // Everybody's, whatever for. `good_ms`: only those that are not revoked, and good then; none:
-  // all.
+  // Everybody's, whatever for. `good_ms`: only those that give access then
+  // (wire/records/token_access.h); none: all.
   Result<std::vector<pb::TokenRow>> list_all(std::optional<int64_t> good_ms,
                                              const std::optional<Place>& before, size_t most);
+  // The ids of an owner's tokens that are not revoked, for any role.
+  Result<std::vector<std::string>> unrevoked_ids(const std::string& owner);
   // How many of an owner's have let somebody in, whatever for.
   Result<int64_t> count_used(const std::string& owner);
   Result<std::optional<pb::TokenRow>> find(const std::string& id);

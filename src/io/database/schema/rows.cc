@@ -77,7 +77,7 @@ std::string list_of_what_is_over() {
 }
 
 void JobRows::add(const pb::JobRow& row) {
-  note_if_private(sql_, row);
+  note_visibility(sql_, row);
   write_submitters(sql_, row);
   if (wire::has_many_tasks(row)) write_abridged(sql_, row);
   Columns& columns = waiting_[{row.job(), row.run()}];

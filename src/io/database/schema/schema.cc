@@ -10,6 +10,7 @@
 #include "io/database/schema/message_text.h"
 #include "io/database/schema/open_vote_rows.h"
 #include "io/database/schema/person_keys.h"
+#include "io/database/schema/private_jobs.h"
 #include "io/database/schema/rows.h"
 
 namespace muster::io {
@@ -329,10 +330,13 @@ void seventeenth(Connection& connection) {
   convert_unfinished_answers(connection.session());
 }
 
+void eighteenth(Connection& connection) { migrate_to_lab_runs(connection.session()); }
+
 using Migration = void (*)(Connection&);
-constexpr Migration kMigrations[] = {
-    first, second,   third,   fourth,     fifth,      sixth,     seventh,   eighth,     ninth,
-    tenth, eleventh, twelfth, thirteenth, fourteenth, fifteenth, sixteenth, seventeenth};
+constexpr Migration kMigrations[] = {first,     second,      third,      fourth,     fifth,
+                                     sixth,     seventh,     eighth,     ninth,      tenth,
+                                     eleventh,  twelfth,     thirteenth, fourteenth, fifteenth,
+                                     sixteenth, seventeenth, eighteenth};
 static_assert(std::size(kMigrations) == kSchema);
 
 Status bring_up(Connection& connection, const std::function<Status()>& then) {

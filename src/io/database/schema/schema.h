@@ -15,6 +15,7 @@ namespace muster::io {
 //   jobs, results        a run each; what came out of it, a row a task and metric
 //   abridged_jobs        shorter copies of the rows of runs with many tasks
 //   private_jobs         the jobs that only their owner and operators see (private_jobs.h)
+//   lab_runs             the runs that the website hides from visitors (private_jobs.h)
 //   submitters           who has asked for each run, and under which name (submitter_rows.h)
 //   experiments, experiment_runs
 //                        commands, and the runs that each made or reused (experiment_tables.h)
@@ -48,7 +49,7 @@ namespace muster::io {
 // What the server itself keeps of a thing is `row`, a message in hexadecimal. The columns beside it
 // are for those who ask the database: written in the same statement, and never read back. Whose
 // something is (`researcher`, `owner`) they say by his key (name_key.h), however he was spelt.
-constexpr long long kSchema = 17;
+constexpr long long kSchema = 18;
 
 constexpr size_t kMarksPerPart = 1024;  // In a row of item_marks.
 
@@ -64,6 +65,7 @@ constexpr Table kTables[] = {{"pool", "id"},
                              {"jobs", "job, run"},
                              {"abridged_jobs", "job, run"},
                              {"private_jobs", "private_job"},
+                             {"lab_runs", "lab_job, lab_run"},
                              {"submitters", "job, run, researcher"},
                              {"experiments", "experiment"},
                              {"experiment_runs", "experiment, entry, part"},

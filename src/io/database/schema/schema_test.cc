@@ -10,6 +10,7 @@
 #include "io/database/schema/message_text.h"
 #include "io/database/schema/open_vote_rows.h"
 #include "io/database/schema/packed_chunk.h"
+#include "io/database/schema/private_jobs.h"
 #include "io/database/schema/rows.h"
 #include "roles/open_votes.h"
 #include "wire/pb.h"
@@ -131,6 +132,23 @@ TEST_P(SchemaTest, UnfinishedAnswersOfSchema16BecomeOpenVotes) {
   ASSERT_EQ(parts.size(), 2U);
   read_open_texts(sql, model, {"a", 2}, parts[1]);
   EXPECT_EQ(roles::responses_of(parts[1].votes(0), parts[1]).at(0).token_ids(0), 6U);
+}
+
+TEST_P(SchemaTest, CheckpointsOfSchema17AreHiddenFromVisitorsUnlessPublished) {
+  ASSERT_TRUE(bring_up_to_date(*connection));
+  soci::session& sql = connection->session();
+  for (uint32_t run = 1; run <= 300; ++run) {
+    pb::JobRow row;
+    row.set_job("a");
+    row.set_run(run);
+    if (run % 3 > 0) row.mutable_model()->set_path("/models/tuned");
+    row.set_is_published(run % 3 == 2);
+    write_row(sql, row);
+  }
+  sql << "DROP TABLE lab_runs";
+  migrate_to_lab_runs(sql);
+  EXPECT_EQ(number("SELECT COUNT(*) FROM lab_runs"), 100);
+  EXPECT_EQ(number("SELECT COUNT(*) FROM lab_runs WHERE lab_run % 3 = 1"), 100);
 }
 
 TEST_P(SchemaTest, ANewerOneIsLeftAlone) {

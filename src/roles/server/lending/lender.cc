@@ -15,6 +15,7 @@
 #include "roles/server/state/job_row.h"
 #include "wire/envelope.h"
 #include "wire/records/run_key.h"
+#include "wire/runs/redundancy.h"
 #include "wire/short_id.h"
 
 namespace muster::roles::server {
@@ -171,7 +172,7 @@ void Lender::tell(Instant now, const pb::JobRow& run, Effects& effects) {
   std::erase_if(queued_until_, [now](const auto& entry) { return entry.second <= now; });
   // A researcher who sets --quorum_wait has said how long to wait.
   envelope.mutable_lend()->set_has_queued_workers(
-      !queued_until_.empty() && run.request().quorum_wait_ms() == kDefaultQuorumWaitMs);
+      !queued_until_.empty() && run.request().quorum_wait_ms() == wire::kDefaultQuorumWaitMs);
   const bool can_do_alone = expects_no_other_worker_ || !envelope.lend().trusted_machines().empty();
   envelope.mutable_lend()->set_is_lone_worker(
       can_do_alone && run.has_default_wait() && queued_until_.empty() &&

@@ -34,6 +34,4 @@ pb::JobRow finished(pb::JobRow row, const pb::Finish& finish, int64_t now_ms);
 // Whoever has it.
 pb::JobRow ended(pb::JobRow row, pb::JobState state, const std::string& reason, int64_t now_ms);
 
-constexpr uint32_t kDefaultQuorumWaitMs = 30'000;
-
 }  // namespace muster::roles::server

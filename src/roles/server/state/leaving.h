@@ -20,6 +20,14 @@ namespace muster::roles::server {
   return is_leaving(nodes, standings, machine) || standings.is_paused(machine);
 }
 
+// For when no coordinator takes a job: whether a pause is the reason.
+[[nodiscard]] inline bool has_paused_coordinator(const Nodes& nodes, const Standings& standings) {
+  for (const std::string& machine : nodes.coordinators()) {
+    if (standings.is_paused(machine)) return true;
+  }
+  return false;
+}
+
 // By an operator, or it will be as soon as it holds nothing: nobody is to miss it.
 [[nodiscard]] inline bool is_sent_away(const Standings& standings, const std::string& machine) {
   return standings.draining().contains(machine) || !standings.may_be_here(machine);

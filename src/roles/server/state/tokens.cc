@@ -6,11 +6,13 @@
 #include "base/check.h"
 #include "base/digest.h"
 #include "base/hex.h"
+#include "base/name_key.h"
 #include "base/probe.h"
 #include "roles/server/state/client_replies.h"
 #include "wire/failure.h"
 #include "wire/most_asked.h"
 #include "wire/pool_role.h"
+#include "wire/records/token_access.h"
 #include "wire/short_id.h"
 
 namespace muster::roles::server {
@@ -22,6 +24,9 @@ const Error kAway{Code::kTryLater, "the server's database is not responding; try
 const Error kOnlyWorkersAreTrusted{Code::kInvalidArgument,
                                    "only a token for the worker role can be trusted"};
 
+const Error kDisabledAccount{Code::kPermission,
+                             "its owner's account is disabled; ask an operator to enable it"};
+
 pb::Envelope token_changed(const pb::Envelope& call, const pb::TokenRow& row) {
   pb::Envelope reply = to_client(call.from().machine());
   *reply.mutable_revoke_token_reply()->mutable_row() = row;
@@ -32,12 +37,6 @@ pb::Envelope token_changed(const pb::Envelope& call, const pb::TokenRow& row) {
 bool has_machine(const pb::TokenRow& row, const std::string& machine) {
   const auto& machines = row.machines();
   return std::find(machines.begin(), machines.end(), machine) != machines.end();
-}
-
-// Nobody more is let in by it.
-bool is_over(const pb::TokenRow& row, int64_t now_ms) {
-  return row.revoked_at_ms() != 0 || row.expires_at_ms() <= now_ms ||
-         (row.uses() != 0 && row.used() >= row.uses());
 }
 
 pb::Envelope join_reply(const pb::Envelope& call, const Result<pb::Holder>& holder) {
@@ -157,6 +156,7 @@ Result<Tokens::Entry> Tokens::find_entry(int64_t now_ms, const pb::Join& join) {
   pb::TokenRow& row = found->second;
   has.set_role(row.role());
   has.set_owner(row.owner());
+  if (is_disabled(row.owner())) return fail(kDisabledAccount);
   if (row.expires_at_ms() <= now_ms) {
     return fail(Code::kPermission, "this token has expired; ask for a new one");
   }
@@ -200,6 +200,7 @@ void Tokens::create(int64_t now_ms, const pb::Envelope& call, Effects& effects) 
   // Votes of machines that one token let in are one owner's, whoever that is.
   const bool has_owner = !asked.owner().empty() || asked.role() == pb::POOL_ROLE_OPERATOR;
   row.set_owner(has_owner ? asked.owner() : "token-" + short_id(asked.id()));
+  former_users_.erase(muster::key_of(row.owner()));
   row.set_uses(asked.uses());
   row.set_created_at_ms(now_ms);
   row.set_expires_at_ms(now_ms + static_cast<int64_t>(asked.ttl_s()) * 1000);
@@ -229,7 +230,7 @@ Result<std::string> Tokens::make_room(int64_t now_ms) {
 std::string Tokens::unused(int64_t now_ms) const {
   const pb::TokenRow* oldest = nullptr;
   for (const auto& [id, row] : rows_) {
-    if (row.used() != 0 || !is_over(row, now_ms)) continue;
+    if (row.used() != 0 || wire::admits_more(row, now_ms)) continue;
     if (oldest == nullptr || row.created_at_ms() < oldest->created_at_ms()) oldest = &row;
   }
   return oldest == nullptr ? "" : oldest->id();
@@ -276,7 +277,7 @@ std::vector<pb::TokenRow> Tokens::expiring(int64_t now_ms) const {
     const bool is_standing = row.role() != pb::POOL_ROLE_RESEARCHER && row.uses() == 0 &&
                              row.used() > 0 &&
                              row.expires_at_ms() - row.created_at_ms() >= 2 * kWarningMs;
-    if (is_standing && !is_over(row, now_ms) && row.expires_at_ms() - now_ms <= kWarningMs)
+    if (is_standing && wire::admits_more(row, now_ms) && row.expires_at_ms() - now_ms <= kWarningMs)
       found.push_back(row);
   }
   return found;
@@ -313,7 +314,7 @@ std::string Tokens::add_unknown(int64_t now_ms, const std::string& named) {
 pb::TokenList Tokens::list(int64_t now_ms, const pb::ListTokens& call) const {
   std::vector<const pb::TokenRow*> wanted;
   for (const auto& [id, row] : rows_) {
-    if (call.all() || !is_over(row, now_ms)) wanted.push_back(&row);
+    if (call.all() || wire::gives_access(row, now_ms)) wanted.push_back(&row);
   }
   std::sort(wanted.begin(), wanted.end(),
             [](const auto* a, const auto* b) { return a->created_at_ms() > b->created_at_ms(); });
@@ -323,6 +324,7 @@ pb::TokenList Tokens::list(int64_t now_ms, const pb::ListTokens& call) const {
     if (list.rows_size() == static_cast<int>(kMostListed)) break;
     *list.add_rows() = *row;
     list.mutable_rows()->rbegin()->clear_machines();
+    list.mutable_rows()->rbegin()->set_is_suspended(is_disabled(row->owner()));
   }
   return list;
 }
@@ -380,10 +382,36 @@ void Tokens::note_outcome(const std::string& id, bool done) {
   }
 }
 
+void Tokens::set_account(const pb::SetAccount& account) {
+  const std::string key = muster::key_of(account.name());
+  disabled_users_.erase(key);
+  former_users_.erase(key);
+  // The server's own tokens have no row and no account.
+  const auto is_its = [&](const LocalToken& local) { return muster::key_of(local.owner) == key; };
+  if (key.empty() || std::ranges::any_of(local_, is_its)) return;
+  if (account.state() == pb::SetAccount::STATE_DISABLED) disabled_users_.insert(key);
+  if (account.state() == pb::SetAccount::STATE_DELETED) former_users_.insert(key);
+}
+
+bool Tokens::is_disabled(const std::string& owner) const {
+  return !disabled_users_.empty() && disabled_users_.contains(muster::key_of(owner));
+}
+
+std::vector<std::string> Tokens::suspended_logins(const std::string& name) const {
+  std::vector<std::string> ids;
+  if (!is_disabled(name)) return ids;
+  for (const auto& [id, row] : rows_) {
+    if (!is_node(row.role()) && is_same_name(row.owner(), name)) ids.push_back(id);
+  }
+  return ids;
+}
+
 Status Tokens::may_be_here(const pb::Holder& holder) const {
   const auto found = rows_.find(holder.token());
-  if (found == rows_.end() || found->second.revoked_at_ms() == 0) return {};
-  return fail(Code::kPermission, "its token was revoked");
+  if (found != rows_.end() && found->second.revoked_at_ms() != 0)
+    return fail(Code::kPermission, "its token was revoked");
+  if (!is_node(holder.role()) && is_disabled(holder.owner())) return fail(kDisabledAccount);
+  return {};
 }
 
 void Tokens::check() const {

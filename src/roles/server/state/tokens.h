@@ -52,6 +52,8 @@ class Tokens {
   void create(int64_t now_ms, const pb::Envelope& call, Effects& effects);
   void revoke(int64_t now_ms, const pb::Envelope& call, Effects& effects);
   void trust(const pb::Envelope& call, Effects& effects);
+  // A disabled account's tokens admit nobody, and its logins are refused. Its machines stay.
+  void set_account(const pb::SetAccount& account);
   [[nodiscard]] pb::TokenList list(int64_t now_ms, const pb::ListTokens& call) const;
 
   // ---- A row was written, or not.
@@ -66,8 +68,12 @@ class Tokens {
 
   // ---- How things stand.
 
-  // kPermission: by this token nobody is in any more.
+  // kPermission: by this token nobody is in any more, or the holder's account is disabled.
   [[nodiscard]] Status may_be_here(const pb::Holder& holder) const;
+  // The ids of the tokens whose logins are refused, because this account is disabled.
+  [[nodiscard]] std::vector<std::string> suspended_logins(const std::string& name) const;
+  // The key_of() of the names of deleted accounts. It lives as long as this object.
+  [[nodiscard]] const std::set<std::string>& former_users() const { return former_users_; }
   // The tokens that expire within 14 days, and that a deployment probably keeps in a file: those of
   // nodes and operators that have been used, have no limit of uses and last at least 28 days.
   [[nodiscard]] std::vector<pb::TokenRow> expiring(int64_t now_ms) const;
@@ -88,6 +94,7 @@ class Tokens {
     pb::Holder holder;
     pb::TokenRow* used = nullptr;
   };
+  [[nodiscard]] bool is_disabled(const std::string& owner) const;
   Result<Entry> find_entry(int64_t now_ms, const pb::Join& join);
   Result<pb::TokenRow*> find_by_prefix(const std::string& prefix);
   [[nodiscard]] std::string unused(int64_t now_ms) const;
@@ -108,7 +115,8 @@ class Tokens {
   // answered so.
   std::map<WriteId, Write> writes_;
   std::set<std::string> unwritten_;  // Rows that no write has brought to the database yet.
-  uint64_t refused_ = 0;             // Since the log told of one.
+  std::set<std::string> disabled_users_, former_users_;  // By key_of().
+  uint64_t refused_ = 0;                                 // Since the log told of one.
   int64_t warn_due_ms_ = 0;
 };
 

@@ -355,7 +355,7 @@ TEST_F(TokensTest, AreBoundedAndOneThatWasOfNoUseMakesRoom) {
   EXPECT_FALSE(answered().create_token_reply().has_failure());
 }
 
-TEST_F(TokensTest, AreListedTheNewestFirstWithoutThoseThatLetNobodyIn) {
+TEST_F(TokensTest, AreListedTheNewestFirstWithoutThoseThatGiveNoAccess) {
   create(making(1, pb::POOL_ROLE_WORKER, 1));
   admit(join(id_of(1), "m"));
   tokens_.create(kNow + 1, making(2), effects_);
@@ -363,6 +363,8 @@ TEST_F(TokensTest, AreListedTheNewestFirstWithoutThoseThatLetNobodyIn) {
   tokens_.create(kNow + 2, making(3), effects_);
   answered();
   pb::ListTokens call;
+  EXPECT_EQ(tokens_.list(kNow + 3, call).rows_size(), 3) << "a machine has joined with the first";
+  revoke(id_of(1));
   auto list = tokens_.list(kNow + 3, call);
   ASSERT_EQ(list.rows_size(), 2);
   EXPECT_EQ(list.rows(0).id(), id_of(3));
