@@ -3,6 +3,8 @@
 #include <charconv>
 #include <optional>
 
+#include "apps/cluster/lend_cluster.h"
+#include "apps/cluster/lifetime_watch.h"
 #include "apps/commands/commands.h"
 #include "apps/daemon/ability_probe.h"
 #include "apps/daemon/daemon.h"
@@ -10,8 +12,6 @@
 #include "apps/daemon/lender_report.h"
 #include "apps/daemon/node.h"
 #include "apps/daemon/worker_options.h"
-#include "apps/slurm/lend_cluster.h"
-#include "apps/slurm/lifetime_watch.h"
 #include "base/address.h"
 #include "base/engines.h"
 #include "base/gpu/visible_cards.h"

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/slurm/worker_slot.h"
+#include "cli/cluster/worker_slot.h"
 
 namespace muster::cli {
 

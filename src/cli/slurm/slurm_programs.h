@@ -8,7 +8,7 @@
 
 #include "base/child_process.h"
 #include "base/result.h"
-#include "cli/slurm/batch_queue.h"
+#include "cli/cluster/batch_queue.h"
 
 // Runs Slurm's client programs and reads their output.
 namespace muster::cli {

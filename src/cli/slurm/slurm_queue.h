@@ -9,7 +9,7 @@
 
 #include "base/child_process.h"
 #include "base/file.h"
-#include "cli/slurm/batch_queue.h"
+#include "cli/cluster/batch_queue.h"
 #include "cli/slurm/batch_script.h"
 
 namespace muster::cli {

@@ -1,4 +1,4 @@
-#include "cli/slurm/worker_fleet.h"
+#include "cli/cluster/worker_fleet.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

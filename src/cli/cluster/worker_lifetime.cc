@@ -1,4 +1,4 @@
-#include "cli/slurm/worker_lifetime.h"
+#include "cli/cluster/worker_lifetime.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "cli/slurm/worker_slot.h"
+#include "cli/cluster/worker_slot.h"
 
 #include <fcntl.h>
 #include <unistd.h>

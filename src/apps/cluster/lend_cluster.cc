@@ -1,4 +1,4 @@
-#include "apps/slurm/lend_cluster.h"
+#include "apps/cluster/lend_cluster.h"
 
 #include <spdlog/spdlog.h>
 
@@ -6,14 +6,14 @@
 #include <future>
 #include <set>
 
+#include "apps/cluster/lifetime_watch.h"
 #include "apps/daemon/daemon.h"
-#include "apps/slurm/lifetime_watch.h"
 #include "base/printable.h"
+#include "cli/cluster/worker_fleet.h"
 #include "cli/flags/duration.h"
 #include "cli/local/daemon_process.h"
 #include "cli/output/terminal.h"
 #include "cli/slurm/slurm_queue.h"
-#include "cli/slurm/worker_fleet.h"
 #include "client/logging_in.h"
 #include "client/pool_client.h"
 #include "identity/machine_login.h"

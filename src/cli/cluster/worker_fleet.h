@@ -9,8 +9,8 @@
 
 #include "base/file.h"
 #include "base/time.h"
-#include "cli/slurm/batch_queue.h"
-#include "cli/slurm/worker_slot.h"
+#include "cli/cluster/batch_queue.h"
+#include "cli/cluster/worker_slot.h"
 #include "wire/pb.h"
 
 namespace muster::cli {

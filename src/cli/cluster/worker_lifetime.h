@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "base/time.h"
-#include "cli/slurm/worker_slot.h"
+#include "cli/cluster/worker_slot.h"
 
 namespace muster::cli {
 

@@ -4,7 +4,7 @@
 
 #include "apps/daemon/node.h"
 #include "apps/daemon/worker_options.h"
-#include "cli/slurm/worker_lifetime.h"
+#include "cli/cluster/worker_lifetime.h"
 
 namespace muster::apps {
 

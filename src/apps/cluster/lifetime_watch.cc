@@ -1,4 +1,4 @@
-#include "apps/slurm/lifetime_watch.h"
+#include "apps/cluster/lifetime_watch.h"
 
 #include <spdlog/spdlog.h>
 
