@@ -56,7 +56,7 @@ struct ServerOptions {
   std::string token_dir, operator_dir;
   std::string redundancy = "2", website_url;
   bool insecure = false, no_reuse = false, private_runs = false, idle_after_takeover = false;
-  bool own_worker = false, serves_one_command = false;
+  bool own_worker = false, serves_one_command = false, votes_by_host = false;
 };
 
 // CLI11's way to say no: a sentence.
@@ -189,7 +189,8 @@ roles::server::ServerOptions role_options(const ServerOptions& options,
           .gated_readers = std::move(gated_readers),
           .link_secret = link_secret_of(authority),
           .has_own_worker = options.own_worker,
-          .serves_one_command = options.serves_one_command};
+          .serves_one_command = options.serves_one_command,
+          .votes_by_host = options.votes_by_host};
 }
 
 io::SubmitSettings submit_settings(const ServerOptions& options) {
@@ -422,6 +423,7 @@ void add_server_command(CLI::App& app, cli::Commands& commands) {
                     "Until a second worker has joined the pool, let no job wait for another vote "
                     "unless it has --quorum_wait. 'muster up' sets this");
   command->add_flag("--of_local_run", options->serves_one_command)->group("");
+  command->add_flag("--votes_by_host", options->votes_by_host)->group("");
   command->add_flag("--idle_after_takeover", options->idle_after_takeover,
                     "When another server takes over the pool, stay idle instead of exiting. Use it "
                     "with a restart policy that also restarts after exit code 0");

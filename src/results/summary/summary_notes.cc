@@ -252,6 +252,7 @@ std::string cross_check_words(std::span<const ModelResult> models) {
   if (votes == 0) return "";
   if (votes == 1) return "not cross-checked";
   const int64_t checked = items_by_votes[votes];
+  if (checked == 0 && votes == 2) return "not cross-checked";
   if (checked == items) return fmt::format("{} machines agree on each answer", votes);
   return fmt::format("{} of {} answers were checked on {} machines", in_thousands(checked),
                      in_thousands(items), votes);

@@ -351,6 +351,7 @@ void Job::reuse_next(Instant now, Effects& effects) {
   const ReuseRules rules{
       .votes = redundancy(),
       .distinct_owners = owners_.are_many() || machines_.supply.may_return(now),
+      .are_owners_hosts = are_owners_hosts(row_.request()),
       .is_adopted = [this](const Item& item) { return settling_.will_adopt(item); }};
   for (const std::string& machine : reusable_.reuse(now, rules, effects)) settling_.doubt(machine);
 }

@@ -13,7 +13,7 @@ namespace {
 size_t reusable_votes(const pb::ItemResult& result, const ReuseRules& rules,
                       const Standings& standings) {
   // The run's own answer was settled by the owners that the pool had then, like an adopted record.
-  const bool by_owner = rules.distinct_owners && !is_own_answer(result);
+  const bool by_owner = rules.are_owners_hosts || (rules.distinct_owners && !is_own_answer(result));
   std::set<std::string> voters;
   for (const pb::ItemVote& vote : result.votes()) {
     if (standings.is_quarantined(vote.machine())) return 0;

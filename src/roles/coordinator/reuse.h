@@ -14,6 +14,7 @@ namespace muster::roles::coordinator {
 struct ReuseRules {
   size_t votes = 2;
   bool distinct_owners = false;
+  bool are_owners_hosts = false;  // As in results/job_result.h.
   // Whether the run's own records settle the item, which then keeps their votes.
   std::function<bool(const Item&)> is_adopted = [](const Item&) { return false; };
 };

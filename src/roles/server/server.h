@@ -102,7 +102,8 @@ class Server final : public Role {
   void mark_coordinators_stale();
 
   [[nodiscard]] Situation situation() const {
-    return {nodes_, loans_, standings_, view_, jobs_, kept_, sightings_, tokens_, copies_};
+    return {nodes_, loans_,     standings_, view_,   jobs_,
+            kept_,  sightings_, tokens_,    copies_, options_.votes_by_host};
   }
 
   ServerOptions options_;

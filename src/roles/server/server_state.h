@@ -37,6 +37,7 @@ struct ServerOptions {
   std::optional<pb::Outage> outage{};  // The time since the previous server ended, if it is known.
   // The pool serves one command. An earlier server's jobs go on only if they are submitted again.
   bool serves_one_command = false;
+  bool votes_by_host = false;  // As in Situation.
 };
 
 // What the server had written when it stopped. A new pool starts with nothing.

@@ -192,13 +192,30 @@ void add_classes(std::span<const Item> items, pb::TaskResult& out) {
   for (const auto& [name, count] : classes) out.add_numeric_classes(name);
 }
 
+// The votes of a settled item, with one for all workers of a host.
+size_t votes_of_hosts(const Item& item) {
+  size_t least = item.votes_at_settling;
+  for (const Item* part : item.parts()) {
+    if (part->is_reused || part->votes.size() < 2) continue;
+    const Decision decision = part->decision();
+    std::set<std::string_view> hosts;
+    for (const Vote* vote : decision.standing) {
+      if (decision.judge(*vote).agrees) hosts.insert(vote->owner);
+    }
+    least = std::min(least, std::max<size_t>(hosts.size(), 1));
+  }
+  return least;
+}
+
 // An open item counts as having one vote, except in an open job, where it was dropped.
 void add_votes(std::span<const Item> items, const pb::JobRequest& request, pb::TaskResult& out) {
   const uint32_t wanted = request.redundancy();
   uint32_t least = UINT32_MAX;
   for (const Item& item : items) {
     if (item.has_failed || (item.is_open() && request.is_open())) continue;
-    const auto votes = static_cast<uint32_t>(item.is_open() ? 1 : item.votes_at_settling);
+    const auto votes = static_cast<uint32_t>(item.is_open()              ? 1
+                                             : are_owners_hosts(request) ? votes_of_hosts(item)
+                                                                         : item.votes_at_settling);
     least = std::min(least, votes);
     if (votes < wanted) out.set_items_below(out.items_below() + 1);
     if (item.trusted_alone && request.trusted_alone())

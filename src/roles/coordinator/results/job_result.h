@@ -9,6 +9,10 @@
 
 namespace muster::roles::coordinator {
 
+// In a command's own pool, each owner is a host or a single worker. A host may check itself if
+// there is no other, but its votes are reported and reused as one.
+inline bool are_owners_hosts(const pb::JobRequest& request) { return !request.setup().empty(); }
+
 // The command that computes the metrics of the `selected` tasks, or else of all. Each of their
 // items is answered (Items::is_answered).
 Evaluate evaluation_of(const pb::JobRow& row, std::shared_ptr<const FrozenTasks> tasks,

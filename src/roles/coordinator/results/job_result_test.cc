@@ -63,6 +63,19 @@ class JobResultTest : public testing::Test {
   Items items{2};
 };
 
+TEST_F(JobResultTest, InACommandsOwnPoolTheWorkersOfAHostHaveOneVote) {
+  freeze({2});
+  for (const auto& [index, machine, host] :
+       {std::tuple{0U, "m1", "a"}, {0U, "m2", "a"}, {1U, "m1", "a"}, {1U, "m3", "b"}})
+    (void)items.vote(index, {machine, host, sha256(machine), "A", answer(true)});
+  settle(0, true);
+  settle(1, true);
+  EXPECT_EQ(result().tasks(0).items_below(), 0);
+  row.mutable_request()->set_setup("own");
+  EXPECT_EQ(result().tasks(0).items_below(), 1);
+  EXPECT_EQ(result().tasks(0).least_votes(), 1U);
+}
+
 TEST_F(JobResultTest, EachTaskHasItsOwnItems) {
   freeze({4, 2});
   for (uint32_t i = 0; i < 4; ++i) settle(i, i == 0);

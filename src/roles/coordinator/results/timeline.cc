@@ -36,7 +36,9 @@ Duration Timeline::busy_time(const std::string& machine) const {
 pb::Timeline Timeline::so_far(Instant now, const Situation& s,
                               std::map<std::string, uint32_t> answers) {
   pb::Timeline timeline;
-  timeline.set_machines(static_cast<uint32_t>(answers.size()));
+  std::set<std::string> hosts;
+  for (const auto& [name, count] : answers) hosts.insert(s.machines.host_of(name));
+  timeline.set_machines(static_cast<uint32_t>(hosts.size()));
   extend_to(now);
   for (const auto& [name, count] : answers) rows_.try_emplace(name);
   std::vector<std::string> names;

@@ -40,5 +40,23 @@ TEST_F(TimelineTest, AReportEndsNoLeaseAndEarlierAnswersGetARow) {
   EXPECT_EQ(out.rows(0).answers(), 7U);
 }
 
+TEST_F(TimelineTest, TrustedWorkersOfOneHostCountOnceEvenAfterAMove) {
+  const auto count_with = [&](const std::map<std::string, std::string>& hosts) {
+    pb::Lend lend;
+    for (const auto& [name, host] : hosts) {
+      pb::Loan& loan = *lend.add_loans();
+      loan.set_machine(name);
+      loan.set_owner(host);
+      loan.set_trusted(name.starts_with('t'));
+    }
+    (void)machines.arrive(now, lend, effects);
+    return Timeline(now)
+        .so_far(now, situation(), {{"t1", 1}, {"t2", 1}, {"u1", 1}, {"u2", 1}})
+        .machines();
+  };
+  EXPECT_EQ(count_with({{"t1", "a"}, {"t2", "a"}, {"u1", "c"}, {"u2", "c"}}), 3U);
+  EXPECT_EQ(count_with({{"t2", "b"}}), 4U);
+}
+
 }  // namespace
 }  // namespace muster::roles::coordinator

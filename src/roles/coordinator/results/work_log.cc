@@ -72,7 +72,10 @@ pb::Activity WorkLog::activity(Instant now, const std::vector<std::string>& rele
                ? Bottleneck()
                : find_bottleneck(situation_, redundancy_, released, now, do_checks_dominate(now)));
   pb::Activity activity;
-  activity.set_machines(static_cast<uint32_t>(situation_.leases.busy_machines()));
+  std::set<std::string> hosts;
+  for (const auto& [id, lease] : situation_.leases.all())
+    hosts.insert(situation_.machines.host_of(lease.machine));
+  activity.set_machines(static_cast<uint32_t>(hosts.size()));
   activity.set_items_done(items_done(situation_, redundancy_));
   activity.set_answered(items_answered(situation_));
   activity.set_items_per_second(forecast_.items_per_second);

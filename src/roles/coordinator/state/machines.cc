@@ -27,9 +27,12 @@ std::vector<std::string> Machines::arrive(Instant now, const pb::Lend& lend, Eff
     const std::string& name = loan.machine();
     const bool is_new = lent_.try_emplace(name).second;
     Known& known = known_[name];
-    // The operator can change a machine's trust, and so its owner, during a job.
-    if (known.owner.empty() || trust.is_vouched_for(name) != loan.trusted()) {
-      known.owner = owner_of(name, loan.owner());
+    // The operator can change a machine's trust, and so its owner, during a job. A borrowed worker
+    // can return on another host.
+    const std::string owner = owner_of(name, loan.owner());
+    if (known.owner.empty() || trust.is_vouched_for(name) != loan.trusted() ||
+        (loan.trusted() && known.owner != owner)) {
+      known.owner = owner;
       has_new_owner = true;
     }
     trust.note_loan(loan, known.owner);

@@ -122,6 +122,11 @@ class Machines {
   [[nodiscard]] const Backoffs& backoffs() const { return backoffs_; }
   // Null: it was never lent.
   [[nodiscard]] const std::string* owner(const std::string& machine) const;
+  // What it counts as when machines are counted for people. Trusted workers share an owner only if
+  // they share a host.
+  [[nodiscard]] std::string host_of(const std::string& machine) const {
+    return trust.is_vouched_for(machine) ? known_.at(machine).owner : machine;
+  }
   // Null: it was never ready.
   [[nodiscard]] const std::string* class_of(const std::string& machine) const;
   // Machines of two owners have had this class, or two of the only owner, or a trusted one. Anybody

@@ -27,10 +27,11 @@ namespace muster::roles::server {
 }
 
 // The owner under which its votes count. A trusted machine is its own owner, so that any other
-// machine may check it.
+// machine may check it. With `votes_by_host`, its host is, so that a check comes from another.
 [[nodiscard]] inline std::string voting_owner(const Situation& pool, const std::string& machine,
                                               const Nodes::Node& node) {
-  if (is_trusted(pool, machine, node)) return machine;
+  if (is_trusted(pool, machine, node))
+    return pool.votes_by_host ? wire::owner_of(machine, node.hello.hardware().host()) : machine;
   return wire::owner_of(machine,
                         node.hello.owner().empty() ? node.holder.token() : node.hello.owner());
 }

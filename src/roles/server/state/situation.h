@@ -24,6 +24,9 @@ struct Situation {
   const Sightings& sightings;
   const Tokens& tokens;
   const WeightCopies& copies;
+  // The trusted workers of one host count as one owner. Only a pool that starts all its workers
+  // itself can believe their hosts.
+  bool votes_by_host = false;
 };
 
 }  // namespace muster::roles::server
