@@ -25,7 +25,7 @@ precompile() {
 
 case " $* " in
   *" -x c++-header "*) precompile "$@"; exit ;;
-  *" -DMUSTER_SITE="*) exec "$@" ;;  # ccache does not see the file that .incbin embeds.
+  *" -DMUSTER_SITE="* | *" -DMUSTER_PYTHON_PACKAGE="*) exec "$@" ;;  # ccache does not see the file that .incbin embeds.
 esac
 
 # The depend mode takes the included files from the compiler, so a miss costs no second run of the preprocessor.

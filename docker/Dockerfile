@@ -56,6 +56,7 @@ COPY cmake cmake
 COPY proto proto
 COPY docs/openapi.json docs/
 COPY --from=pages /src/site/dist site/dist
+COPY python/muster python/muster
 COPY src src
 RUN cmake --preset release -DMUSTER_TESTS=OFF > /dev/null \
  && cmake --build --preset release --target programs -- --quiet \

@@ -58,7 +58,7 @@ CALLBACK = (_CLIENT_TRANSFORMERS,)
 
 def conflict(ranges: Sequence[Range]) -> str:
     """One line on the installed versions that are out of range, or "". It imports none of the packages."""
-    found = {needed: _installed(needed.package) for needed in ranges}
+    found = {needed: installed(needed.package) for needed in ranges}
     lacking = [needed for needed, version in found.items() if not needed.allows(version)]
     wrong = " and ".join(f"{needed.package} {found[needed]}" for needed in lacking if found[needed])
     return wrong and f"it does not work with {wrong}; run: pip install {shlex.join(map(str, lacking))}"
@@ -66,11 +66,11 @@ def conflict(ranges: Sequence[Range]) -> str:
 
 def unmet(ranges: Sequence[Range], extra: str) -> str:
     """Like `conflict`, but it also reports a missing package, which the wheel's `extra` installs."""
-    missing = next((needed.package for needed in ranges if not _installed(needed.package)), "")
+    missing = next((needed.package for needed in ranges if not installed(needed.package)), "")
     return conflict(ranges) or (missing and f"{missing} is not installed; install muster's extra [{extra}]")
 
 
-def _installed(package: str) -> str:
+def installed(package: str) -> str:
     try:
         return importlib.metadata.version(package) or ""
     except (importlib.metadata.PackageNotFoundError, FileNotFoundError, KeyError):  # Or half uninstalled.

@@ -42,11 +42,11 @@ if(MUSTER_WHOLE)
   target_compile_options(muster-parquet PRIVATE -O1)  # Its time limit holds in every build.
   add_dependencies(muster muster-parquet)
 
-  # ./dev package puts their libraries beside them. Those are found by this, and so is what they want themselves, which
+  # ./dev package, --ssh and --ray put their libraries beside them. Those are found by this, and so is what they want themselves, which
   # the newer DT_RUNPATH would not say.
   set(beside "$ORIGIN/../lib/muster")
   set_target_properties(muster PROPERTIES INSTALL_RPATH "${beside}" BUILD_WITH_INSTALL_RPATH ON)
-  set_target_properties(muster-engine PROPERTIES INSTALL_RPATH "${beside}")
+  set_target_properties(muster-engine PROPERTIES INSTALL_RPATH "${beside}" BUILD_WITH_INSTALL_RPATH ON)
   # The real path still leads to the wheel if build/deps is a link.
   file(REAL_PATH "${MUSTER_ARROW}" arrow_folder)
   set_target_properties(muster-parquet PROPERTIES BUILD_RPATH "${arrow_folder}" INSTALL_RPATH "${beside}/arrow;${beside}")
@@ -59,7 +59,7 @@ if(MUSTER_WHOLE)
   if(TARGET muster_engine_llama)
     add_executable(muster-engine-llama muster_engine_llama.cc)
     target_link_libraries(muster-engine-llama PRIVATE muster_engine_llama)
-    set_target_properties(muster-engine-llama PROPERTIES INSTALL_RPATH "${beside}")
+    set_target_properties(muster-engine-llama PROPERTIES INSTALL_RPATH "${beside}" BUILD_WITH_INSTALL_RPATH ON)
     target_link_options(muster-engine-llama PRIVATE -Wl,--disable-new-dtags)
     add_dependencies(programs muster-engine-llama)
     install(TARGETS muster-engine-llama COMPONENT worker)

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "apps/cluster/node_guard.h"
 #include "apps/commands/commands.h"
 #include "apps/commands/gguf_header_command.h"
 #include "apps/commands/hub_download.h"
@@ -71,6 +72,7 @@ int main(int argc, char** argv) {
   if (argc == 3 && std::string(argv[1]) == "gguf-header")
     return muster::apps::print_gguf_header(argv[2]);
   std::signal(SIGXFSZ, SIG_IGN);  // A write beyond `ulimit -f` then fails as on a full disk.
+  if (argc == 2 && std::string(argv[1]) == "node-guard") return muster::apps::guard_node();
   // What is worth saying about a line, muster says itself; gRPC names its source files.
   setenv("GRPC_VERBOSITY", "NONE", 0);
   muster::identity::prepare_grpc();

@@ -101,7 +101,7 @@ Result<pb::JobRequest> upload_job_data(PoolClient& pool, pb::JobRequest request,
                                        std::optional<ShareOptions> share, bool checks_job_first) {
   MUSTER_TRY(const wire::PackedJob job, attach_tasks(tasks, request));
   // The weights go first, because they can take longer than the server keeps unused pages.
-  if (share) {
+  if (share && share->applies_to(request)) {
     share->say = pool.on_news;
     MUSTER_TRY(request, share_weights(pool, std::move(request), *share));
   } else if (!tasks.empty() && checks_job_first) {

@@ -4,6 +4,7 @@
 #include <optional>
 #include <set>
 
+#include "base/byte_size.h"
 #include "base/digest.h"
 #include "base/disk/file_digest.h"
 #include "client/weights_conversion.h"
@@ -143,6 +144,12 @@ void set_shared_pin(pb::JobRequest& request, const pb::ModelPin& pin) {
 
 }  // namespace
 
+bool ShareOptions::applies_to(const pb::JobRequest& request) const {
+  return !only_directories || request.has_directory_pin() ||
+         !request.options().tokenizer().path().empty() ||
+         !request.options().adapter().path().empty();
+}
+
 Result<LocalModel> obtain_model(const pb::JobRequest& request, const ShareOptions& options) {
   if (!names_hub_repository(request)) return as_pinned_directories(request.directory_pin());
   return options.download(request, options.proxy, options.say);
@@ -156,7 +163,7 @@ Result<pb::JobRequest> share_weights(PoolClient& pool, pb::JobRequest request,
   }
   // A server that takes no weights says so before a long download or conversion.
   MUSTER_TRY_STATUS(pool.begin_upload(pb::BeginUpload()));
-  options.say(copy_warning(owners));
+  if (options.has_lenders) options.say(copy_warning(owners));
 
   MUSTER_TRY(const LocalModel local, obtain_model(request, options));
   SharedFileList list(local.pin.options(), options.say);
@@ -164,11 +171,22 @@ Result<pb::JobRequest> share_weights(PoolClient& pool, pb::JobRequest request,
   pin.mutable_shared()->mutable_owners()->Assign(owners.begin(), owners.end());
   MUSTER_TRY_STATUS(wire::check_shared(pin));
   set_shared_pin(request, pin);
+  if (options.check) MUSTER_TRY_STATUS(options.check(pin));
   MUSTER_TRY_STATUS(pool.check_job(request));
+  if (!options.has_lenders) {
+    uint64_t bytes = 0;
+    for (const pb::SharedFile& file : pin.shared().files()) bytes += file.bytes();
+    options.say("each worker gets " + pin.name() + " (" + format_bytes(bytes) + ")");
+  }
 
+  // The copy to a server on this machine is worth mentioning only if it takes long.
+  const auto quiet_until = std::chrono::steady_clock::now() + std::chrono::seconds(5);
+  const Say say = [&](const std::string& line) {
+    if (options.has_lenders || std::chrono::steady_clock::now() >= quiet_until) options.say(line);
+  };
   const UploadPorts ports{[&pool](const auto& begin) { return pool.begin_upload(begin); },
                           [&pool](pb::UploadChunk chunk) { return pool.upload(std::move(chunk)); },
-                          options.say};
+                          say};
   MUSTER_TRY_STATUS(upload_weights(request, list.paths(), ports));
   return request;
 }

@@ -31,6 +31,12 @@ struct ShareOptions {
   std::string proxy;                // --proxy
   HubDownload download;
   Say say;
+  bool only_directories = false;  // The machines download a model that is wholly on the Hub.
+  bool has_lenders = true;        // Other people may own the server or the machines.
+  // If it is set, it may refuse the pinned model before anything is uploaded.
+  std::function<Status(const pb::ModelPin&)> check{};
+
+  [[nodiscard]] bool applies_to(const pb::JobRequest& request) const;
 };
 
 // Downloads the Hub repositories that a request names into this user's cache.

@@ -20,6 +20,8 @@ struct Fetch {
   // An error ends it.
   std::function<Status(const Path& folder, uint64_t bytes)> make_room = check_room;
   std::vector<Path> in_use{};  // Folders of loaded models, which must not be deleted for room.
+  // If it is set, it gets the bytes of shared weights that are here, and their total.
+  std::function<void(uint64_t done, uint64_t total)> count_shared{};
 };
 
 // Finds a pinned model on this machine, and fetches it when it is not here. Blocks; may be slow.

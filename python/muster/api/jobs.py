@@ -67,7 +67,8 @@ def run(
     `questions` are rows or a DataFrame with the columns of a benchmark file. They become the task "questions".
 
     Messages and progress go to sys.stderr unless `quiet`. After a KeyboardInterrupt, a job on a standing pool keeps
-    running, and the same call attaches to it. A run with `local` or `slurm` is kept on this machine, unless `no_keep`.
+    running, and the same call attaches to it. A run with `local`, `ssh`, `ray` or `slurm` is kept on this machine,
+    unless `no_keep`.
     """
     if isinstance(model, list | tuple):
         return sweep(model, tasks, questions=questions, quiet=quiet, **options)

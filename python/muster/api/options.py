@@ -113,6 +113,12 @@ class RunOptions(SubmitOptions, OutputOptions, total=False):
     local: bool
     no_keep: bool
     device: str | None
+    ssh: Sequence[str] | str | None
+    ssh_address: str | None
+    ray: int | None
+    gpus_per_worker: int | None
+    cpus_per_worker: int | None
+    remote_python: StrPath | None
     slurm: int | None
     slurm_address: str | None
     idle_exit: str | None
@@ -122,7 +128,7 @@ class RunOptions(SubmitOptions, OutputOptions, total=False):
 def is_kept_locally(options: Mapping[str, object]) -> bool:
     """Whether `muster run` keeps its run on this machine instead of a standing pool."""
     is_served = str(options.get("backend")).endswith("-completions") or "base_url" in str(options.get("model_args"))
-    return bool(options.get("local") or options.get("slurm")) or is_served
+    return any(options.get(name) for name in ("local", "ssh", "ray", "slurm")) or is_served
 
 
 def location_of(options: Mapping[str, object]) -> list[str]:

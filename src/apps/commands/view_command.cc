@@ -1,4 +1,4 @@
-// The command view: the website on the runs that --local and --slurm have kept.
+// The command view: the website on the runs that a command's own pool has kept.
 #include <unistd.h>
 
 #include <algorithm>

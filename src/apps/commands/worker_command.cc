@@ -5,6 +5,7 @@
 
 #include "apps/cluster/lend_cluster.h"
 #include "apps/cluster/lifetime_watch.h"
+#include "apps/cluster/node_worker.h"
 #include "apps/commands/commands.h"
 #include "apps/daemon/ability_probe.h"
 #include "apps/daemon/daemon.h"
@@ -162,18 +163,29 @@ Result<io::EngineProcess::Options> engine_options(const WorkerOptions& options) 
   return engine;
 }
 
-Status work(WorkerOptions options) {
+Error refused_as_node(Error error) {
+  tell_borrower({cli::NodeSays::kRefused, error.message});
+  return error;
+}
+
+Status work(WorkerOptions options, const LendFlags& cluster) {
   MUSTER_TRY(options.device, select_device(options.device));
+  std::optional<BorrowedNode> borrowed;
+  if (options.is_on_borrowed_node) {
+    MUSTER_TRY(borrowed,
+               BorrowedNode::prepare(options, cluster.remote_python).map_error(refused_as_node));
+  }
   MUSTER_TRY(const auto server, options.server.access());
   MUSTER_TRY(auto hub, io::HubSettings::from_environment());
   hub.proxy = options.server.proxy;
   // The job has its commit by then, so no warning is due.
-  if (options.is_local) hub.on_outage = io::HubSettings::OnOutage::kUseCache;
+  if (options.is_local || borrowed) hub.on_outage = io::HubSettings::OnOutage::kUseCache;
   MUSTER_TRY(const auto node,
              Node::begin(options.daemon, server, pb::POOL_ROLE_WORKER, options.owner));
   if (options.is_local) spdlog::set_pattern(std::string(cli::erase_progress()) + "muster: %v");
   MUSTER_TRY(auto engine_settings, engine_options(options));
   pb::Abilities abilities = engine_settings.abilities;
+  if (borrowed) MUSTER_TRY_STATUS(borrowed->report(abilities).map_error(refused_as_node));
   MUSTER_TRY(const auto store, open_store(options, *node));
   LenderReport report(options, {node->folder(), hub.cache, node->machine(), server.address});
   engine_settings.is_paused = [&report] { return report.is_paused(); };
@@ -185,7 +197,10 @@ Status work(WorkerOptions options) {
   const Path downloads = node->folder() / "downloads";
   io::DiskBudget budget(options.disk_bytes, downloads, hub, models);
   if (has_disk_limit) engine_settings.children.limits.cache_folder = downloads;
-  io::EngineProcess engine(std::move(engine_settings), budget, node->loop());
+  BorrowedNodeModels node_models(budget);
+  io::ModelSource& source =
+      borrowed && cluster.is_temporary_pool ? static_cast<io::ModelSource&>(node_models) : budget;
+  io::EngineProcess engine(std::move(engine_settings), source, node->loop());
   const cli::HintReceiver expected_model([&engine](const std::string& hint) {
     if (pb::ModelPin model; model.ParseFromString(hint)) engine.preload(model);
   });
@@ -197,9 +212,14 @@ Status work(WorkerOptions options) {
   const io::StopSignal::Ending ending_engine(node->signal(), "the engine or a model download");
   MUSTER_TRY(auto identity, identity_of(options, store.get()));
   identity.abilities = std::move(abilities);
+  if (borrowed && cluster.is_temporary_pool) identity.hardware.set_host(unique_host_name());
   const auto limits = lifetime_limits(options);
   identity.short_lived = limits.any();
-  if (limits.any()) watch_lifetime(*node, limits);
+  const auto report_stage = [&](cli::WorkerStage stage) {
+    if (borrowed) tell_borrower({cli::NodeSays::kStage, std::string(1, static_cast<char>(stage))});
+    cli::WorkerSlot{node->folder()}.report(stage);
+  };
+  if (limits.any()) watch_lifetime(*node, limits, report_stage);
   // A disk budget may have room for only one model.
   return node->run(identity,
                    {.engine = &engine,
@@ -216,16 +236,16 @@ void add_worker_command(CLI::App& app, cli::Commands& commands) {
   auto* command =
       app.add_subcommand("worker", "Lend this machine to a pool, to compute and to store answers");
   add_worker_flags(*command, *options);
-  auto slurm = std::make_shared<cli::SlurmFlags>();
-  cli::add_slurm_flags(
-      *command, *slurm,
-      "Lend a Slurm cluster instead: submit up to N workers with these flags while jobs wait");
-  command->add_flag("--temporary_pool", slurm->is_temporary_pool)->group("");
+  auto cluster = std::make_shared<LendFlags>();
+  cli::add_cluster_flags(*command, *cluster, "Instead, run workers with these flags on");
+  command->add_flag("--temporary_pool", cluster->is_temporary_pool)->group("");
   command->footer("Example:\n  muster worker --ip 127.0.0.1 --port 30000 --owner lab-3");
-  commands["worker"] = [options, slurm, command] {
-    return told_in_log(
-        options->daemon, "worker",
-        slurm->workers > 0 ? lend_cluster(*command, *options, *slurm) : work(*options));
+  commands["worker"] = [options, cluster, command]() -> Status {
+    if (!options->is_on_borrowed_node)
+      MUSTER_TRY_STATUS(cli::check_cluster_flags(*command, *cluster));
+    return told_in_log(options->daemon, "worker",
+                       cluster->workers() > 0 ? lend_cluster(*command, *options, *cluster)
+                                              : work(*options, *cluster));
   };
 }
 

@@ -109,6 +109,7 @@ void add_worker_flags(CLI::App& command, WorkerOptions& options) {
                 "half of the memory that the model leaves; one long input may use all)");
   add_lender_limits(command, options);
   command.add_option("--max_models", options.max_models)->group("");
+  command.add_flag("--on_borrowed_node", options.is_on_borrowed_node)->group("");
   command.add_flag("--of_local_run", options.is_local)->group("");
   command.add_flag("--names_cpu", options.names_cpu)->group("");
   command.add_flag("--safetensors_only", options.safetensors_only,

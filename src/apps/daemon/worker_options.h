@@ -19,6 +19,7 @@ struct WorkerOptions {
   DrainFlag drain;
   std::string role = "auto", device = "auto", engine = "auto", owner, model_dir, storage_ip;
   std::string priority, hours, unload_after, idle_exit, time_limit;  // Empty: not given.
+  bool is_on_borrowed_node = false;
   bool safetensors_only = false;
   bool is_local = false;   // It is the only worker of a command with --local.
   bool names_cpu = false;  // It says where it computes even if that is the CPU.

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,11 +23,15 @@ struct BatchJob {
   std::string state, reason;  // In the scheduler's words, for messages.
   bool is_hopeless = false;   // It was accepted, but stays pending unless a limit is raised.
   std::string advice{};       // Set if it may stay pending until a person acts.
+  // Why it has failed, with the node's name and the remedy, if the queue can tell. With
+  // kUnavailable or kTryLater, another attempt may succeed although nobody acts.
+  std::optional<Error> failure{};
 
   [[nodiscard]] bool has_ended() const { return phase > Phase::kCompleting; }
 };
 
-// The batch jobs of one WorkerFleet. Calls block, and errors quote the scheduler.
+// The way in which a WorkerFleet borrows machines. Each job is one worker. Calls block, and errors
+// quote the scheduler.
 class BatchQueue {
  public:
   virtual ~BatchQueue() = default;
@@ -36,6 +41,8 @@ class BatchQueue {
   // Jobs that have ended stay in the list for a time that the scheduler chooses.
   virtual Result<std::vector<BatchJob>> list() = 0;
   virtual Status cancel(const std::vector<std::string>& ids) = 0;
+  // Cancels all jobs.
+  virtual Status close() = 0;
 };
 
 }  // namespace muster::cli

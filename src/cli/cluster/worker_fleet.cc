@@ -23,13 +23,12 @@ bool WorkerFleet::has_queued_workers() const {
 }
 
 Status WorkerFleet::step(Instant now, const pb::Demand& demand) {
-  if (demand.wanted() > 0) wanted_at_ = now;
+  const bool starts_all = options_.has_own_nodes && once_connected_.empty();
+  const bool is_wanted = starts_all || demand.wanted() > 0;
+  if (is_wanted) wanted_at_ = now;
   if (now >= poll_at_) MUSTER_TRY_STATUS(poll(now));
-  if (demand.wanted() == 0) {  // The next job may suit this cluster better.
-    submit_at_ = now;
-    backoff_ = kMinBackoff;
-  }
-  return now < submit_at_ ? Status() : submit(now, demand.missing());
+  if (!is_wanted && !options_.has_own_nodes) backoffs_.clear();  // The next job may suit it better.
+  return submit(now, starts_all ? options_.limit : demand.missing());
 }
 
 // Only a write shows a quota.
@@ -44,54 +43,97 @@ Status WorkerFleet::check_disk() const {
 }
 
 Status WorkerFleet::poll(Instant now) {
-  if (options_.is_temporary_pool) MUSTER_TRY_STATUS(check_disk());
+  if (options_.is_temporary_pool && now >= probe_at_) {
+    probe_at_ = options_.has_own_nodes ? now + kMaxPoll : now;
+    MUSTER_TRY_STATUS(check_disk());
+  }
   poll_interval_ = std::min(poll_interval_ * 3 / 2, kMaxPoll);
-  poll_at_ = now + poll_interval_;
+  poll_at_ = options_.has_own_nodes ? now : now + poll_interval_;
   const auto jobs = queue_.list();
   if (!jobs) {
     warn_once(jobs.error().message + "; retrying");
     return {};
   }
-  std::map<size_t, Worker> ended;
+  std::map<size_t, Worker> ended, failed;
   for (auto& [slot, worker] : workers_) {
     const auto found = std::ranges::find(*jobs, worker.job.id, &BatchJob::id);
     worker.job =
         found != jobs->end() ? *found : BatchJob{worker.job.id, BatchJob::Phase::kExited, "", ""};
     const WorkerStage before =
         std::exchange(worker.stage, WorkerSlot::at(options_.folder, slot).stage());
+    if (worker.is_connected()) once_connected_.insert(slot);
     if (worker.stage == WorkerStage::kWorked && before != worker.stage) {
       has_worked_ = true;
-      backoff_ = kMinBackoff;
+      backoff_of(slot).last = {};
+      node_failures_.erase(slot);
     }
     if (worker.job.is_hopeless && !has_worked_) {
-      return fail(Code::kUnsupported, "Slurm will never start the workers (" + worker.job.reason +
-                                          "); " + worker.job.advice);
+      return fail(Code::kUnsupported, options_.scheduler + " will never start the workers (" +
+                                          worker.job.reason + "); " + worker.job.advice);
     }
     if (!worker.job.advice.empty() && advised_.insert(worker.job.reason).second)
-      options_.warn("Slurm is not starting a worker (" + worker.job.reason + "); " +
+      options_.warn(options_.scheduler + " is not starting a worker (" + worker.job.reason + "); " +
                     worker.job.advice);
-    if (worker.job.has_ended()) ended.emplace(slot, worker);
+    if (worker.job.has_ended()) (worker.job.failure ? failed : ended).emplace(slot, worker);
   }
   for (const auto& [slot, worker] : ended) {
     workers_.erase(slot);
     MUSTER_TRY_STATUS(on_ended(now, slot, worker));
   }
+  MUSTER_TRY_STATUS(on_nodes_failed(now, failed));
   cancel_unwanted(now, *jobs);
   if (const std::string text = summary(); std::exchange(last_summary_, text) != text) {
     options_.note(text);
   }
-  if (workers_.empty()) poll_at_ = Instant::max();
+  if (workers_.empty() && !options_.has_own_nodes) poll_at_ = Instant::max();
   return {};
+}
+
+// Each cause is told once, and the last one is the error if no node is left.
+Status WorkerFleet::on_nodes_failed(Instant now, const std::map<size_t, Worker>& failed) {
+  std::vector<std::string> news;
+  for (const auto& [slot, worker] : failed) {
+    const Error error = worker.job.failure.value_or(Error());
+    const auto is_same = [&](const auto& entry) { return entry.second.message == error.message; };
+    if (std::ranges::none_of(node_failures_, is_same)) news.push_back(error.message);
+    node_failures_.insert_or_assign(slot, error);
+    workers_.erase(slot);
+    back_off(now, slot);
+  }
+  const bool have_all_failed = node_failures_.size() == options_.limit;
+  outage_since_ = have_all_failed ? outage_since_.value_or(now) : std::optional<Instant>();
+  // A node that has connected again may be loading a large model.
+  const bool is_outage = have_all_failed && connected() == 0;
+  const bool may_return = std::ranges::any_of(node_failures_, [&](const auto& entry) {
+    const Code code = entry.second.code;
+    return once_connected_.contains(entry.first) &&
+           (code == Code::kUnavailable || code == Code::kTryLater);
+  });
+  const bool waits = may_return && now - outage_since_.value_or(now) < kMaxOutage;
+  const bool gives_up =
+      is_outage && !waits && (options_.is_temporary_pool || once_connected_.empty());
+  if (!gives_up) {
+    for (const std::string& message : news) options_.warn(message);
+    return {};
+  }
+  Error error = node_failures_.rbegin()->second;
+  const bool has_one_cause = std::ranges::all_of(
+      node_failures_, [&](const auto& entry) { return entry.second.message == error.message; });
+  if (has_one_cause && !news.empty()) return fail(error);
+  for (const std::string& message : news) options_.warn(message);
+  error.message =
+      has_worked_ ? "no node is left; run the same command to resume" : "no node can run the job";
+  return fail(error);
 }
 
 Status WorkerFleet::on_ended(Instant now, size_t slot, const Worker& worker) {
   const BatchJob::Phase phase = worker.job.phase;
   const bool has_exited = phase == BatchJob::Phase::kExited;
   if (phase == BatchJob::Phase::kStopped || (has_exited && worker.stage == WorkerStage::kWorked)) {
-    submit_at_ = std::min(submit_at_, now + kRefusalPause);
+    backoff_of(slot).until = std::min(backoff_of(slot).until, now + kRefusalPause);
     return {};
   }
-  back_off(now);
+  back_off(now, slot);
   if (has_exited && worker.stage == WorkerStage::kConnected) {
     if (wanted_at_ != now || connected() > 0) return {};
     const std::string text =
@@ -144,18 +186,19 @@ void WorkerFleet::cancel_unwanted(Instant now, const std::vector<BatchJob>& jobs
 
 Status WorkerFleet::submit(Instant now, uint64_t missing) {
   constexpr size_t kMaxPerStep = 20;  // Keeps the caller responsive.
-  size_t arriving = workers_.size() - connected();
+  // Own nodes cost nothing while they start, and one that hangs must not hold back the others.
+  size_t arriving = options_.has_own_nodes ? 0 : workers_.size() - connected();
   const uint64_t target = std::min<uint64_t>(missing, arriving + kMaxPerStep);
   for (size_t slot = 0; slot < options_.limit && arriving < target; ++slot) {
-    if (workers_.contains(slot)) continue;
+    if (workers_.contains(slot) || now < backoff_of(slot).until) continue;
     poll_interval_ = kMinPoll;
-    poll_at_ = std::min(poll_at_, now + kMinPoll);
+    poll_at_ = std::min(poll_at_, options_.has_own_nodes ? now : now + kMinPoll);
     const auto id =
         WorkerSlot::at(options_.folder, slot).reset().and_then([&] { return queue_.submit(slot); });
     if (!id && !has_submitted_ && id.error().code != Code::kUnavailable) return fail(id.error());
     if (!id) {
       warn_once("cannot submit more workers for now: " + id.error().message);
-      submit_at_ = now + kRefusalPause;
+      backoff_of(slot).until = now + kRefusalPause;
       break;
     }
     has_submitted_ = true;
@@ -166,10 +209,13 @@ Status WorkerFleet::submit(Instant now, uint64_t missing) {
 }
 
 // Workers that end together count once.
-void WorkerFleet::back_off(Instant now) {
-  if (now < submit_at_) return;
-  submit_at_ = now + backoff_;
-  backoff_ = std::min(4 * backoff_, kMaxBackoff);
+void WorkerFleet::back_off(Instant now, size_t slot) {
+  Backoff& backoff = backoff_of(slot);
+  if (now < backoff.until) return;
+  backoff.last = options_.has_own_nodes
+                     ? std::clamp(2 * backoff.last, kMinNodeBackoff, kMaxNodeBackoff)
+                     : std::clamp(4 * backoff.last, kMinBackoff, kMaxBackoff);
+  backoff.until = now + backoff.last;
 }
 
 void WorkerFleet::warn_once(const std::string& text) {

@@ -28,6 +28,7 @@ struct FakeQueue final : BatchQueue {
     for (const std::string& id : ids) jobs.at(std::stoul(id)).phase = Phase::kStopped;
     return {};
   }
+  Status close() override { return {}; }
   std::vector<BatchJob> jobs;
   std::vector<size_t> slots;
   size_t capacity = 1000, lists = 0;
@@ -170,6 +171,83 @@ TEST_F(WorkerFleetTest, AHeldWorkerGetsAdviceOnceAndIsNotAwaited) {
   ASSERT_TRUE(run(60, 1));
   EXPECT_FALSE(fleet_.has_queued_workers());
   EXPECT_THAT(warnings_, ElementsAre(HasSubstr("release it")));
+}
+
+class OwnNodesTest : public WorkerFleetTest {
+ protected:
+  Status run_nodes(int duration_s, uint64_t missing = 9) {
+    pb::Demand demand;
+    demand.set_wanted(missing);
+    demand.set_missing(missing);
+    for (int i = 0; i < duration_s; ++i) {
+      for (size_t job = 0; job < queue_.jobs.size(); ++job) {
+        if (!dead_.contains(queue_.slots[job])) continue;
+        queue_.jobs[job].phase = Phase::kFailed;
+        queue_.jobs[job].failure = dead_.at(queue_.slots[job]);
+      }
+      MUSTER_TRY_STATUS(nodes_.step(now_ += seconds(1), demand));
+    }
+    return {};
+  }
+
+  std::map<size_t, Error> dead_;
+  WorkerFleet nodes_{{.folder = folder_,
+                      .limit = 3,
+                      .idle_time = seconds(100),
+                      .server = "",
+                      .note = [](const std::string&) {},
+                      .warn = [this](const std::string& text) { warnings_.push_back(text); },
+                      .is_temporary_pool = true,
+                      .has_own_nodes = true},
+                     queue_};
+};
+
+TEST_F(OwnNodesTest, AllStartWithoutDemandAndWaitUntilOneHasConnected) {
+  ASSERT_TRUE(run_nodes(600, 0));
+  EXPECT_THAT(queue_.slots, ElementsAre(0, 1, 2));
+  EXPECT_EQ(queue_.jobs[2].phase, Phase::kPending);
+}
+
+TEST_F(OwnNodesTest, ADeadNodeIsNamedOnceAndHidesNoOther) {
+  dead_[0] = {Code::kUnavailable, "a: down"};
+  ASSERT_TRUE(run_nodes(1));
+  set(1, Phase::kRunning, WorkerStage::kWorked);
+  ASSERT_TRUE(run_nodes(600, 1));
+  EXPECT_THAT(warnings_, ElementsAre("a: down"));
+  EXPECT_THAT(std::ranges::count(queue_.slots, 0), testing::AllOf(testing::Gt(9), testing::Lt(20)));
+  set(2, Phase::kExited, WorkerStage::kWorked);
+  ASSERT_TRUE(run_nodes(2, 1));
+  EXPECT_EQ(std::ranges::count(queue_.slots, 2), 2);
+}
+
+TEST_F(OwnNodesTest, WithoutAnyNodeEachCauseIsToldAtOnce) {
+  dead_ = {{0, {Code::kUnavailable, "a: down"}},
+           {1, {Code::kUnsupported, "b: full"}},
+           {2, {Code::kUnsupported, "b: full"}}};
+  const Status status = run_nodes(2);
+  ASSERT_FALSE(status);
+  EXPECT_EQ(status.error().message, "no node can run the job");
+  EXPECT_THAT(warnings_, ElementsAre("a: down", "b: full"));
+}
+
+TEST_F(OwnNodesTest, NodesThatNeverConnectedAreNotAwaited) {
+  dead_[0] = dead_[1] = {Code::kUnavailable, "unknown"};
+  ASSERT_TRUE(run_nodes(1));
+  set(2, Phase::kRunning, WorkerStage::kConnected);
+  ASSERT_TRUE(run_nodes(1));
+  dead_[2] = {Code::kUnsupported, "full"};
+  EXPECT_FALSE(run_nodes(1));
+}
+
+TEST_F(OwnNodesTest, AJobOutlastsAShortOutageOfAllNodes) {
+  ASSERT_TRUE(run_nodes(1));
+  set(0, Phase::kRunning, WorkerStage::kWorked);
+  ASSERT_TRUE(run_nodes(1));
+  for (size_t slot = 0; slot < 3; ++slot) dead_[slot] = {Code::kUnavailable, "lost"};
+  ASSERT_TRUE(run_nodes(100));
+  const Status status = run_nodes(30);
+  ASSERT_FALSE(status);
+  EXPECT_THAT(status.error().message, HasSubstr("same command to resume"));
 }
 
 }  // namespace

@@ -16,8 +16,10 @@ WorkerLifetime::Verdict WorkerLifetime::check(Instant now, const Activity& activ
   const auto& total = limits_.total;
   const bool is_late =
       total && now - start_ >= *total - std::min(limits_.drain + kExitTime, *total / 4);
-  if (stage_ == WorkerStage::kSubmitted &&
-      (is_late || (limits_.idle && idle_ >= std::min(*limits_.idle, kConnectTimeout)))) {
+  const Duration patience =
+      std::min(limits_.connect.value_or(Duration::max()),
+               limits_.idle ? std::min(*limits_.idle, kConnectTimeout) : Duration::max());
+  if (stage_ == WorkerStage::kSubmitted && (is_late || idle_ >= patience)) {
     stage_ = WorkerStage::kUnreachable;
     return Verdict::kUnreachable;
   }

@@ -16,8 +16,9 @@ class WorkerLifetime {
 
   struct Limits {
     std::optional<Duration> idle, total;
-    Duration drain{};  // The time that finishing the leases may take.
-    [[nodiscard]] bool any() const { return idle || total; }
+    Duration drain{};                   // The time that finishing the leases may take.
+    std::optional<Duration> connect{};  // For the first connection, if it must come sooner.
+    [[nodiscard]] bool any() const { return idle || total || connect; }
   };
   struct Activity {
     bool is_connected = false;

@@ -16,8 +16,9 @@ enum class WorkerStage : char {
   kWorked = 'w',  // It has answered an item.
 };
 
-// A worker's state directory on a shared file system, which one batch job after another uses. The
-// pool therefore sees a fixed set of machines, each with its certificate and reputation.
+// A worker's state directory, which one batch job after another uses. The pool therefore sees a
+// fixed set of machines, each with its certificate and reputation. It is on a shared file system,
+// or else a NodeSession carries its key to the node and the log and the stage back.
 //
 // Files are created before the submission and then overwritten in place, because an NFS client
 // caches directory entries but checks a file's contents when it opens it.

@@ -125,9 +125,7 @@ Result<pb::JobRequest> make_ask_request(const AskOptions& options, bool generate
 }
 
 std::optional<client::ShareOptions> share_options_of(const AskOptions& options) {
-  std::optional<client::ShareOptions> share;
-  if (options.share_weights) share.emplace(options.share).proxy = options.server.proxy;
-  return share;
+  return share_options(options.share_weights, options.share, options.server.proxy);
 }
 
 Status ask_pool(const AskOptions& options, const wire::AskedItems& asked) {

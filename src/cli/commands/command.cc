@@ -12,6 +12,7 @@
 #include "base/printable.h"
 #include "cli/flags/arguments.h"
 #include "cli/flags/pasted.h"
+#include "cli/local/cluster_flags.h"
 #include "cli/local/reply_journals.h"
 #include "cli/output/help.h"
 #include "cli/output/invocation.h"
@@ -57,7 +58,7 @@ Invocation invocation_of(const CLI::App& command) {
   Invocation asked{.is_brief = command.get_option_no_throw("--verbose") != nullptr &&
                                !is_given("--verbose") && !is_given("--json"),
                    .is_local = is_given("--local")};
-  if (asked.is_local || is_given("--slurm")) {
+  if (asked.is_local || std::ranges::any_of(kClusterFlags, is_given)) {
     asked.pool_flags = " --local";
     return asked;
   }

@@ -15,7 +15,7 @@
 #include "cli/jobs/run_sweep.h"
 #include "cli/jobs/submit_job.h"
 #include "cli/jobs/variants.h"
-#include "cli/local/local_run.h"
+#include "cli/local/cluster_run.h"
 #include "cli/output/invocation.h"
 
 namespace muster::cli {
@@ -24,7 +24,7 @@ namespace {
 struct RunCommandOptions : RunFlags {
   bool json = false, detach = false;
   wire::Lead lead = wire::Lead::kScorer;
-  SlurmRunFlags slurm;
+  ClusterRunFlags cluster;
   RecordedCommand command;
 };
 
@@ -70,8 +70,9 @@ Status run_job(const RunCommandOptions& options) {
 
 Status run_served_model(const CLI::App& command, RunCommandOptions& options,
                         const LocalRunTarget& target) {
-  for (const std::string flag : {"--ip", "--port", "--token_file", "--insecure", "--detach",
-                                 "--slurm", "--share_weights", "--redundancy", "--revisions"}) {
+  for (const std::string flag :
+       {"--ip", "--port", "--token_file", "--insecure", "--detach", "--slurm", "--ssh", "--ray",
+        "--share_weights", "--redundancy", "--revisions"}) {
     if (command.count(flag) == 0) continue;
     return fail(Code::kInvalidArgument,
                 "this machine asks a served model, and no pool takes part; remove " + flag);
@@ -119,7 +120,7 @@ void add_run_command(CLI::App& app, Commands& commands, client::HubDownload down
   add_server_flags(*command, options->server);
   add_other_lm_eval_flags(*command, options->lm_eval);
   add_local_flag(*command);
-  add_slurm_run_flags(*command, options->slurm);
+  add_cluster_run_flags(*command, options->cluster);
   command->footer(
       "Models that come first need no --llm_name. Example:\n  muster run --local "
       "EleutherAI/pythia-14m ./tuned --tasks tinyMMLU,questions.csv");
@@ -136,10 +137,9 @@ void add_run_command(CLI::App& app, Commands& commands, client::HubDownload down
     const auto served = take_served_flags(checked, options->scorer.judge_args);
     if (!served) return Status(fail(served.error()));
     if (*served) return run_served_model(*command, *options, target);
-    const auto submit = [&] { return run_job(*options); };
-    if (options->slurm.workers == 0) return submit_to_chosen_pool(*command, target, "", submit);
-    options->fill_cache = true;
-    return submit_to_slurm_pool(options->slurm, target, submit);
+    options->fill_cache = options->cluster.slurm.workers > 0;
+    return submit_to_cluster_or_chosen_pool(*command, options->cluster, target,
+                                            [&] { return run_job(*options); });
   };
 }
 

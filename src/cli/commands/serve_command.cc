@@ -13,7 +13,7 @@
 #include "cli/flags/arguments.h"
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/job_flags.h"
-#include "cli/local/local_run.h"
+#include "cli/local/cluster_run.h"
 #include "cli/serve/endpoint_process.h"
 #include "cli/serve/endpoint_settings.h"
 #include "eval/generation_kwargs.h"
@@ -27,7 +27,7 @@ struct ServeOptions {
   client::RunOptions run;
   ServerAddress server;
   client::ShareOptions share;
-  SlurmRunFlags slurm;
+  ClusterRunFlags cluster;
   bool share_weights = false;
   std::string listen = "127.0.0.1";
   std::string api_key;
@@ -124,9 +124,11 @@ Result<int> serve_models(const CLI::App& command, ServeOptions& options) {
   MUSTER_TRY(const std::vector<std::string> harness, read_harness(options.harness));
   MUSTER_TRY(const std::vector<ServedModel> models, plan_served_models(options.models));
   MUSTER_TRY(const Path program, find_endpoint_program());
-  const bool uses_slurm = options.slurm.workers > 0;
-  if (!uses_slurm && command.count("--local") == 0 && command.count("--device") > 0) {
-    std::fprintf(stderr, "muster: --device has no effect without --local or --slurm\n");
+  const bool uses_slurm = options.cluster.slurm.workers > 0;
+  if (options.cluster.workers() == 0 && command.count("--local") == 0 &&
+      command.count("--device") > 0) {
+    std::fprintf(stderr,
+                 "muster: --device has no effect without --local, --ssh, --ray or --slurm\n");
   }
   int code = 0;
   const auto serve = [&]() -> Status {
@@ -142,8 +144,7 @@ Result<int> serve_models(const CLI::App& command, ServeOptions& options) {
                               .lm_eval = options.models.lm_eval,
                               .share_weights = options.share_weights,
                               .served_models = models.size()};
-  MUSTER_TRY_STATUS(uses_slurm ? submit_to_slurm_pool(options.slurm, target, serve)
-                               : submit_to_chosen_pool(command, target, "", serve));
+  MUSTER_TRY_STATUS(submit_to_cluster_or_chosen_pool(command, options.cluster, target, serve));
   return code;
 }
 
@@ -235,9 +236,9 @@ void add_serve_command(CLI::App& app, Commands& commands, client::HubDownload do
       ->add_option_function<std::string>(
           "--device",
           [options](const std::string& name) { options->models.lm_eval.others["--device"] = name; },
-          "With --local or --slurm, where to compute: auto, cpu, cuda or cuda:N")
+          "With --local, --ssh, --ray or --slurm, where to compute: auto, cpu, cuda or cuda:N")
       ->group("Job");
-  add_slurm_run_flags(*command, options->slurm);
+  add_cluster_run_flags(*command, options->cluster);
   command->get_option("--sbatch_arg")->description("One argument for sbatch");
   command->footer(
       "Example:\n  muster serve --llm_name Qwen/Qwen3-4B -- inspect eval task.py --model "

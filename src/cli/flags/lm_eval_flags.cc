@@ -40,7 +40,7 @@ constexpr OtherFlag kOtherFlags[] = {
     {"--max_batch_size", "", Takes::kOneValue, Verdict::kNote,
      "each worker chooses its own batch size"},
     {"--device", "", Takes::kOneValue, Verdict::kNote,
-     "each worker chooses its own devices, except with --local or --slurm"},
+     "each worker chooses its own devices, except with --local, --ssh, --ray or --slurm"},
     {"--use_cache", "-c", Takes::kOneValue, Verdict::kNote,
      "the pool keeps finished jobs and returns their results"},
     {"--cache_requests", "", Takes::kOptionalValue, Verdict::kNote,

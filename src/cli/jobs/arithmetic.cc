@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/engines.h"
+#include "base/llama_library.h"
 #include "base/lower_case.h"
 #include "cli/local/local_run.h"
 #include "cli/local/run_setup.h"
@@ -15,11 +16,14 @@
 namespace muster::cli {
 namespace {
 
-// Empty if the llama engine is available. The workers of an own pool may not have connected yet.
+// Empty if the llama engine is available. The workers of an own pool may not have connected yet,
+// except for borrowed nodes.
 Result<std::string> why_not_packed(client::PoolClient& pool) {
-  if (!runs_locally()) {
+  if (!runs_locally() || borrows_nodes()) {
     MUSTER_TRY(const pb::PoolStatus status, pool.brief_status());
-    return std::string(status.runs_packed() ? "" : "no worker has the llama engine now");
+    if (status.runs_packed()) return std::string();
+    return borrows_nodes() ? "no node's Python has " + std::string(kLlamaRequirement)
+                           : "no worker has the llama engine now";
   }
   if (!kLlamaEngine.is_installed())
     return "the llama engine is not installed; " + kLlamaEngine.local_advice();

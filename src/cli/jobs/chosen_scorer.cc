@@ -214,7 +214,7 @@ Status with_chosen_scorer(const ScorerFlags& flags, ServerAddress& server, bool 
   bool share_weights = flags.share_weights;
   const auto start = [&]() -> Status {
     MUSTER_TRY(ChosenScorer scorer, ChosenScorer::from_flags(flags, run, server.proxy));
-    if (share_weights) scorer.share.emplace(flags.share).proxy = server.proxy;
+    scorer.share = share_options(share_weights, flags.share, server.proxy);
     return work(scorer);
   };
   if (!flags.needs_pool() || !is_local) return start();

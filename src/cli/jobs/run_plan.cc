@@ -453,15 +453,15 @@ Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
   if (runs_locally() || !plan.scorer.grading.scorer)
     MUSTER_TRY_STATUS(host::check_can_grade(plan.scorer.grading));
   plan.model_args = flags.lm_eval.model_args;
-  if (flags.share_weights || flags.fill_cache) {
-    (flags.share_weights ? plan.share : plan.cache).emplace(flags.share).proxy = flags.server.proxy;
-  }
+  plan.share = share_options(flags.share_weights, flags.share, flags.server.proxy);
+  if (flags.fill_cache && !plan.share) plan.cache.emplace(flags.share).proxy = flags.server.proxy;
   plan.scorer.share = plan.share;
   plan.scorer.cache = plan.cache;
   plan.chat = flags.lm_eval.chat;
   plan.chat.local.proxy = flags.server.proxy;
   flags.benchmark.use = column_use_of(flags);
   if (!flags.only_prints) flags.benchmark.use.images.receivers = image_receivers_of(plan);
+  flags.benchmark.use.images.reach_own_nodes = borrows_nodes();
   plan.scorer.may_send_images = true;  // Reading the files checks that.
   flags.benchmark.use.asks_with_letters =
       plan.served && plan.run.options.lm_eval().apply_chat_template();

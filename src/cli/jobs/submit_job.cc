@@ -40,7 +40,7 @@ Status attach_template(const RunPlan& plan, pb::JobRequest& request) {
   pb::ModelPin model = request.directory_pin();
   *model.mutable_options() = request.options();
   if (!wire::has_template_in_directory(model)) {
-    if (!plan.share) return {};
+    if (!plan.share || !plan.share->applies_to(request)) return {};
     return fail(Code::kUnsupported, "--share_weights does not send a Hub model's chat template",
                 Cause::kNeedsClient);
   }
@@ -179,7 +179,8 @@ Status submit_job(client::PoolClient& pool, const RunPlan& plan, const pb::JobRe
 
 Status check_task_names(client::PoolClient& pool, const RunPlan& plan,
                         const pb::JobRequest& pinned) {
-  if (!plan.files.empty() || !plan.run.lm_eval || plan.share || plan.cache) return {};
+  const bool is_shared = plan.share && plan.share->applies_to(pinned);
+  if (!plan.files.empty() || !plan.run.lm_eval || is_shared || plan.cache) return {};
   Status known = pool.check_job(pinned);
   if (known || known.error().cause != Cause::kNeedsClient) return known;
   return check_can_build_here(plan, known.error().message);

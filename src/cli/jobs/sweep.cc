@@ -16,6 +16,7 @@
 #include "cli/jobs/miss_advice.h"
 #include "cli/jobs/sweep_ranking.h"
 #include "cli/jobs/sweep_summary.h"
+#include "cli/local/borrowed_nodes.h"
 #include "cli/local/local_run.h"
 #include "cli/output/invocation.h"
 #include "cli/output/job_list.h"
@@ -562,6 +563,7 @@ Status Sweep::poll() {
 
 void Sweep::show_progress() {
   if (output_.json) return;
+  if (borrows_nodes()) view_.set_transfer(weights_in_transit(own_fleet_folder()));
   if (is_single()) return view_.show(jobs_.front().row);
   const auto open = std::ranges::count_if(
       jobs_, [](const SweepJob& job) { return job.is_running() || job.is_unsubmitted(); });

@@ -43,7 +43,7 @@ Result<std::unique_ptr<LocalPool>> LocalPool::start(Options options) {
 LocalPool::~LocalPool() {
   stop_watcher();
   for (const Part& part : parts_) {
-    if (!options_.uses_slurm || part.name != "worker") continue;
+    if (!options_.is_cluster || part.name != "worker") continue;
     part.process->send_signal(SIGTERM);
     part.process->wait();
   }
@@ -73,7 +73,7 @@ bool LocalPool::is_worker_connected() const {
 }
 
 void LocalPool::preload(const pb::ModelPin& model) const {
-  if (!options_.uses_slurm) parts_.at(1).process->send_hint(model.SerializeAsString());
+  if (!options_.is_cluster) parts_.at(1).process->send_hint(model.SerializeAsString());
 }
 
 Status LocalPool::wait_for_node(Part& node) {
@@ -116,7 +116,7 @@ Status LocalPool::start_nodes() {
   };
   // Only the worker's warnings add to what the job reports, such as a GPU that is not used.
   std::vector<std::string> worker = {
-      "worker", "--role=compute", options_.uses_slurm ? "--log_level=info" : "--log_level=warning"};
+      "worker", "--role=compute", options_.is_cluster ? "--log_level=info" : "--log_level=warning"};
   worker.insert(worker.end(), options_.worker_flags.begin(), options_.worker_flags.end());
   MUSTER_TRY_STATUS(start_node("worker", std::move(worker)));
   std::vector<std::string> coordinator = options_.coordinator_flags;

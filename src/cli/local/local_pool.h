@@ -32,7 +32,7 @@ class LocalPool {
     std::map<std::string, std::string> variables, worker_variables;
     Address listen{"127.0.0.1", 0};  // It must include 127.0.0.1. Port 0 selects a free one.
     // The worker only submits other workers. It reports on them, and needs time to cancel them.
-    bool uses_slurm = false;
+    bool is_cluster = false;
     bool has_nodes = true;  // False: only the server runs.
   };
 
@@ -54,6 +54,7 @@ class LocalPool {
   [[nodiscard]] Result<identity::Access> access() const { return address().access(); }
 
   [[nodiscard]] Path server_folder() const { return options_.folder / "server"; }
+  [[nodiscard]] Path worker_folder() const { return options_.folder / "worker"; }
 
  private:
   struct Part {

@@ -17,12 +17,10 @@
 #include "base/engines.h"
 #include "base/gpu/visible_cards.h"
 #include "base/printable.h"
-#include "cli/flags/arguments.h"
-#include "cli/flags/duration.h"
 #include "cli/flags/key_values.h"
 #include "cli/flags/model_args.h"
+#include "cli/local/borrowed_nodes.h"
 #include "cli/local/kept_runs.h"
-#include "cli/local/local_pool.h"
 #include "cli/local/local_run_folder.h"
 #include "cli/local/run_setup.h"
 #include "cli/output/invocation.h"
@@ -40,8 +38,11 @@ namespace {
 // No other machine can arrive, so a job that cannot continue fails at once.
 constexpr double kLocalQuorumWaitSeconds = 0.1;
 
+// A trusted answer needs no second vote, so a job does not wait for a node that is lost or pending.
+constexpr double kTrustedQuorumWaitSeconds = 1;
+
 constexpr const char* kDateFile = "date";
-constexpr const char *kLocalKind = "local", *kOneSlurmJobKind = "slurm1", *kSlurmKind = "slurm";
+constexpr const char *kLocalKind = "local", *kOneWorkerKind = "cluster1", *kClusterKind = "cluster";
 
 // The temporary pool that this process submits to.
 struct OwnPool {
@@ -53,6 +54,7 @@ struct OwnPool {
   uint64_t kv_cache_bytes = 0;  // 0: the engine's default.
   bool is_served = false;       // Another program's server computes the runs.
   Path temporary_store;
+  Path fleet_folder;  // Empty unless it borrows nodes.
 } own_pool;
 
 bool has_no_keep_variable() {
@@ -92,8 +94,13 @@ Result<std::string> earlier_start_date(const Path& folder) {
 }
 
 void adapt_to_own_pool(const LocalRunTarget& target) {
-  target.run.options.set_setup(own_pool.setup);
+  // The coordinator counts nodes in any job that has a setup, even if nothing is kept.
+  target.run.options.set_setup(own_pool.setup.empty() && borrows_nodes() ? "nodes"
+                                                                         : own_pool.setup);
   if (computes_alone()) target.run.redundancy = "1";
+  if (borrows_nodes() && target.run.redundancy.empty()) target.run.redundancy = "trusted";
+  if (borrows_nodes() && target.run.redundancy == "trusted" && target.run.quorum_wait_seconds == 0)
+    target.run.quorum_wait_seconds = kTrustedQuorumWaitSeconds;
   if (own_pool.kind != kLocalKind) return;
   target.lm_eval.has_own_worker = true;
   target.run.quorum_wait_seconds = kLocalQuorumWaitSeconds;
@@ -161,7 +168,7 @@ void print_closing_notes(const LocalRunTarget& target) {
 Status submit_to_own_pool(LocalPool::Options options,
                           const std::function<std::string()>& find_setup,
                           const LocalRunTarget& target, const std::string& input_digest,
-                          const std::function<Status()>& submit) {
+                          const std::function<Status()>& submit, bool has_own_nodes = false) {
   const std::string proxy = target.server.proxy;
   if (!proxy.empty()) options.node_flags = {"--proxy=" + proxy};
   if (!keeps_nothing()) {
@@ -171,7 +178,7 @@ Status submit_to_own_pool(LocalPool::Options options,
   options.coordinator_flags.push_back("--hub_outage=" + hub_outage_rule());
   // vLLM then runs a model that is too noisy to vote with.
   if (computes_alone()) options.worker_variables["MUSTER_NO_CROSS_CHECK"] = "1";
-  const bool uses_slurm = options.uses_slurm;
+  const bool is_cluster = options.is_cluster;
   // It starts Python to find the engines, which takes as long as the pool's start.
   const auto setup = std::async(std::launch::async, [&] {
                        return keeps_nothing() ? std::string() : find_setup();
@@ -184,10 +191,10 @@ Status submit_to_own_pool(LocalPool::Options options,
     return !recorded || *recorded == setup.get();
   };
   MUSTER_TRY(const auto folder,
-             LocalRunFolder::open(
-                 local_run_keys(target.resume_key, input_digest),
-                 uses_slurm ? LocalRunFolder::Place::kStateHome : LocalRunFolder::Place::kAnywhere,
-                 has_this_setup));
+             LocalRunFolder::open(local_run_keys(target.resume_key, input_digest),
+                                  is_cluster && !has_own_nodes ? LocalRunFolder::Place::kStateHome
+                                                               : LocalRunFolder::Place::kAnywhere,
+                                  has_this_setup));
   options.folder = folder.path();
   std::error_code ignored;
   const bool is_resumed = std::filesystem::exists(folder.path() / "server", ignored);
@@ -204,7 +211,12 @@ Status submit_to_own_pool(LocalPool::Options options,
   MUSTER_TRY(auto pool, LocalPool::start(std::move(options)));
   own_pool.setup = setup.get();
   MUSTER_TRY_STATUS(write_file_atomically(folder.path() / kSetupFile, own_pool.setup));
-  if (uses_slurm || !target.prepares_each_job) MUSTER_TRY_STATUS(pool->wait_for_worker());
+  if (is_cluster || !target.prepares_each_job) MUSTER_TRY_STATUS(pool->wait_for_worker());
+  if (has_own_nodes) {
+    own_pool.fleet_folder = pool->worker_folder();
+    const std::string engines = wait_for_nodes(own_pool.fleet_folder);
+    if (!keeps_nothing()) own_pool.setup = setup_with_engines(own_pool.setup, engines);
+  }
   adapt_to_own_pool(target);
   target.server = pool->address();
   target.server.proxy = proxy;
@@ -258,7 +270,8 @@ void add_local_flag(CLI::App& command) {
   command
       .add_flag_callback(
           "--no_keep", [] { own_pool.has_no_keep_flag = true; },
-          "With --local or --slurm, do not keep the run, and reuse no kept run (default: "
+          "With --local, --ssh, --ray or --slurm, do not keep the run, and reuse no kept run "
+          "(default: "
           "MUSTER_NO_KEEP)")
       ->disable_flag_override()
       ->group("Job");
@@ -281,6 +294,7 @@ void add_local_flag(CLI::App& command) {
       ->excludes(local)
       ->group("");
   command.add_option("--own_pool_device", own_pool.device)->group("");
+  command.add_option("--own_pool_fleet", own_pool.fleet_folder)->group("");
 }
 
 Status submit_to_local_pool(const LocalRunTarget& target, const std::string& input_digest,
@@ -326,7 +340,8 @@ Status submit_to_chosen_pool(const CLI::App& command, const LocalRunTarget& targ
   if (command.count("--local") == 0) {
     if (own_pool.has_no_keep_flag) {
       return fail(Code::kInvalidArgument,
-                  "--no_keep requires --local or --slurm; a pool keeps a run until 'muster rm'");
+                  "--no_keep requires --local, --ssh, --ray or --slurm; a pool keeps a run until "
+                  "'muster rm'");
     }
     Status done = submit();
     if (!done && done.error().cause == Cause::kNoServer) {
@@ -342,61 +357,23 @@ Status submit_to_chosen_pool(const CLI::App& command, const LocalRunTarget& targ
   return submit_to_local_pool(target, input_digest, submit);
 }
 
-void add_slurm_run_flags(CLI::App& command, SlurmRunFlags& flags) {
-  auto* slurm =
-      add_slurm_flags(command, flags, "Compute on a temporary pool of up to N Slurm jobs");
-  for (const char* name :
-       {"--local", "--ip", "--token_file", "--insecure", "--detach", "--share_with"}) {
-    if (CLI::Option* other = command.get_option_no_throw(name)) slurm->excludes(other);
-  }
-  command
-      .add_option("--idle_exit", flags.idle_exit,
-                  "How long a worker without work keeps its allocation")
-      ->type_name("DURATION")
-      ->check(duration())
-      ->capture_default_str()
-      ->needs(slurm)
-      ->group(slurm->get_group());
-}
-
-Status submit_to_slurm_pool(const SlurmRunFlags& slurm, const LocalRunTarget& target,
-                            const std::function<Status()>& submit) {
-  MUSTER_TRY_STATUS(check_sbatch_args(slurm.sbatch_args));
-  const std::string& redundancy = target.run.redundancy;
-  if (size_t votes = 0; CLI::detail::lexical_cast(redundancy, votes) && votes > slurm.workers) {
-    return fail(Code::kInvalidArgument,
-                "--redundancy " + redundancy + " requires at least --slurm " + redundancy);
-  }
-  own_pool.kind = slurm.workers == 1 ? kOneSlurmJobKind : kSlurmKind;
-  LocalPool::Options options{.server_flags = {"--shared_weights_gb=1000000"},
-                             .worker_flags = as_sbatch_flags(slurm.sbatch_args),
-                             .worker_variables = {{"HF_HUB_OFFLINE", "1"}},
-                             .uses_slurm = true};
-  const Address own = slurm.own_address();
-  const bool is_ipv6 = own.host.find(':') != std::string::npos;
-  options.listen = {is_ipv6 ? "::" : is_loopback(own.host) ? "127.0.0.1" : "0.0.0.0", own.port};
-  if (target.server.port > 0) options.listen.port = target.server.port;
-  options.worker_flags.insert(options.worker_flags.end(),
-                              {"--slurm=" + std::to_string(slurm.workers), "--temporary_pool",
-                               "--idle_exit=" + slurm.idle_exit,
-                               "--slurm_address=" + Address{own.host, options.listen.port}.text()});
-  // Slurm chooses the GPU, so cuda:N only means cuda.
-  std::string device = "auto";
-  if (const auto given = target.lm_eval.others.extract("--device")) {
-    device = given.mapped().substr(0, given.mapped().find(':'));
-    options.worker_flags.push_back("--device=" + device);
-  }
-  own_pool.device = device;
-  const auto find_setup = [&] { return slurm_setup(device, slurm.sbatch_args); };
-  return submit_to_own_pool(std::move(options), find_setup, target, "", submit);
+Status submit_to_cluster_pool(ClusterPool pool, const LocalRunTarget& target,
+                              const std::function<Status()>& submit) {
+  own_pool.kind = pool.workers == 1 ? kOneWorkerKind : kClusterKind;
+  own_pool.device = pool.device;
+  return submit_to_own_pool(std::move(pool.options), pool.find_setup, target, "", submit,
+                            pool.has_own_nodes);
 }
 
 std::vector<std::string> flags_for_own_pool() {
   if (own_pool.running == nullptr) return {};
   const ServerAddress server = own_pool.running->address();
-  return {"--ip=" + server.ip, "--port=" + std::to_string(server.port),
-          "--token_file=" + server.token_file, "--own_pool=" + own_pool.kind + ":" + own_pool.setup,
-          "--own_pool_device=" + own_pool.device};
+  std::vector<std::string> flags = {"--ip=" + server.ip, "--port=" + std::to_string(server.port),
+                                    "--token_file=" + server.token_file,
+                                    "--own_pool=" + own_pool.kind + ":" + own_pool.setup,
+                                    "--own_pool_device=" + own_pool.device};
+  if (borrows_nodes()) flags.push_back("--own_pool_fleet=" + own_pool.fleet_folder.string());
+  return flags;
 }
 
 Status prepare_local_job(client::PoolClient& pool, const pb::JobRequest& request) {
@@ -422,7 +399,24 @@ bool runs_are_kept() {
          !std::filesystem::exists(own_pool.running->server_folder() / kNotKeptMarker, error);
 }
 
-bool computes_alone() { return own_pool.kind == kLocalKind || own_pool.kind == kOneSlurmJobKind; }
+bool computes_alone() { return own_pool.kind == kLocalKind || own_pool.kind == kOneWorkerKind; }
+
+bool borrows_nodes() { return !own_pool.fleet_folder.empty(); }
+
+const Path& own_fleet_folder() { return own_pool.fleet_folder; }
+
+std::optional<client::ShareOptions> share_options(bool share_weights, client::ShareOptions options,
+                                                  const std::string& proxy) {
+  if (!share_weights && !borrows_nodes()) return std::nullopt;
+  options.proxy = proxy;
+  options.only_directories = !share_weights;
+  options.has_lenders = !borrows_nodes();
+  if (borrows_nodes())
+    options.check = [](const pb::ModelPin& model) {
+      return check_nodes_can_run(own_pool.fleet_folder, model);
+    };
+  return options;
+}
 
 bool runs_locally() { return !own_pool.kind.empty(); }
 
@@ -435,6 +429,8 @@ const std::string& own_pool_device() { return own_pool.device; }
 
 Status check_can_run_locally(const pb::JobRow& row) {
   if (runs_locally() && wire::needs_bundle(row.request())) MUSTER_TRY_STATUS(eval::check_bundle());
+  if (borrows_nodes() && !row.model().commit().empty() && !wire::is_over(row.state()))
+    return check_nodes_can_run(own_pool.fleet_folder, row.model());
   if (!runs_locally() || wire::waiting_cause(row) != Cause::kNoSuitableMachine) return {};
   const std::string conflict = transformers_engine_conflict();
   if (conflict.empty()) return fail(Code::kUnsupported, row.reason());

@@ -2,17 +2,19 @@
 
 #include <CLI/CLI.hpp>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/result.h"
 #include "cli/flags/lm_eval_flags.h"
 #include "cli/flags/server_address.h"
-#include "cli/slurm/slurm_flags.h"
+#include "cli/local/local_pool.h"
 #include "client/job_request.h"
 #include "client/pool_client.h"
+#include "client/weights_sharing.h"
 
-// The flag --local of `muster run` and `muster ask`, and `muster run --slurm`.
+// A command's own pool: with the flag --local, or on borrowed machines (cluster_run.h).
 namespace muster::cli {
 
 // Declares --local and --no_keep. Call it after the command's other flags, since it excludes some.
@@ -53,15 +55,17 @@ Status submit_beside_local_pool(const LocalRunTarget& target, bool has_nodes,
 // The store of kept runs, or with --no_keep one that is deleted with the command's own pool.
 Path own_store_file();
 
-struct SlurmRunFlags : SlurmFlags {
-  std::string idle_exit = "2m";
+// A pool whose worker process borrows other machines.
+struct ClusterPool {
+  LocalPool::Options options;
+  size_t workers = 1;
+  bool has_own_nodes = false;  // As in ClusterFlags.
+  std::string device = "auto";
+  std::function<std::string()> find_setup{};  // See run_setup.h.
 };
-// Call it after add_local_flag().
-void add_slurm_run_flags(CLI::App& command, SlurmRunFlags& flags);
-// Like --local, but the pool's workers are Slurm jobs that check each other. They are offline, so
-// `submit` must put a model into the Hub cache or share it.
-Status submit_to_slurm_pool(const SlurmRunFlags& slurm, const LocalRunTarget& target,
-                            const std::function<Status()>& submit);
+// Like --local, but the pool's workers check each other.
+Status submit_to_cluster_pool(ClusterPool pool, const LocalRunTarget& target,
+                              const std::function<Status()>& submit);
 
 // Inside `submit`: the flags with which a child process that has called add_local_flag() uses this
 // process's own pool as its own. Empty if there is no such pool.
@@ -78,6 +82,14 @@ void preload_local_model(const pb::ModelPin& model);
 bool runs_are_kept();
 // Whether this process's own pool has only one worker.
 bool computes_alone();
+// Whether that pool's workers are on nodes that share nothing with this machine.
+bool borrows_nodes();
+// Then, the folder for borrowed_nodes.h.
+const Path& own_fleet_folder();
+// How a job's weights reach its machines, if they do through the server. With `share_weights`, any
+// model's do. Without it, those of a directory do if the user has named the machines.
+std::optional<client::ShareOptions> share_options(bool share_weights, client::ShareOptions options,
+                                                  const std::string& proxy);
 // Whether this process submits to its own pool, whose jobs stop when it exits.
 bool runs_locally();
 // What this command does with a cached revision that the Hub cannot confirm. Only a person sees a

@@ -141,4 +141,14 @@ std::string slurm_setup(const std::string& device, const std::vector<std::string
   return finish_setup(device != "cpu", hasher);
 }
 
+std::string nodes_setup(const std::string& device) {
+  Hasher hasher;
+  hasher.add_field("nodes " + device);
+  return finish_setup(/*may_use_gpus=*/false, hasher);
+}
+
+std::string setup_with_engines(const std::string& setup, const std::string& engines) {
+  return sha256(setup + engines).hex().substr(0, kSetupDigits);
+}
+
 }  // namespace muster::cli

@@ -18,6 +18,10 @@ std::string local_setup(const DeviceChoice& device, const Path& root = "/");
 // Slurm chooses the nodes, so the arguments of sbatch stand for the GPUs.
 std::string slurm_setup(const std::string& device, const std::vector<std::string>& sbatch_args);
 
+// For --ssh and --ray. It is complete when the nodes have reported their engines.
+std::string nodes_setup(const std::string& device);
+std::string setup_with_engines(const std::string& setup, const std::string& engines);
+
 // Adds llama.cpp's library and its GPU backends to one of those setups, for a job with the dtype
 // "packed". Other runs thus stay reusable when the library is installed or changed.
 std::string packed_setup(const std::string& setup, const std::string& device);

@@ -60,7 +60,7 @@ void EarlyScores::add_provisional(const pb::JobRow& row, wire::Lead lead,
         shown_provisional_.insert(score.task()).second)
       lines.push_back(early_score_line(score, lead));
   }
-  if (is_complete && lines.size() > before && !invocation().hides_pool()) {
+  if (is_complete && lines.size() > before && !invocation().has_own_pool()) {
     lines.push_back("every item has an answer. The checks go on, also after Ctrl-C, and " +
                     quoted_command("results " + row.job()) + " prints the table");
   }

@@ -14,6 +14,8 @@ struct Invocation {
   bool has_named_next_step = false;
 
   [[nodiscard]] bool hides_pool() const { return is_brief && is_local; }
+  // Whether its runs are in a pool that ends with the command.
+  [[nodiscard]] bool has_own_pool() const { return pool_flags == " --local"; }
 };
 
 // run_program() fills it in before the command starts.

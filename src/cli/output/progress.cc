@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/byte_size.h"
 #include "base/printable.h"
 #include "cli/output/invocation.h"
 #include "cli/output/local_wait.h"
@@ -93,6 +94,15 @@ std::string rate(const pb::JobRow& row) {
   return line;
 }
 
+// "[####............] 120.0 MB of 540.0 MB  sending the weights to gpu1"
+std::string transfer_bar(const Transfer& transfer) {
+  const auto width = static_cast<uint64_t>(kBarWidth);
+  std::string drawn(width * transfer.done_bytes / std::max<uint64_t>(1, transfer.total_bytes), '#');
+  drawn.resize(width, '.');
+  return "[" + drawn + "] " + format_bytes(transfer.done_bytes) + " of " +
+         format_bytes(transfer.total_bytes) + "  " + transfer.purpose;
+}
+
 // A line that wraps could not be drawn over.
 std::string fitting(const std::string& text, size_t columns) {
   return cut_to_columns(printable(text, kMostWords), columns - 1);
@@ -155,7 +165,9 @@ void ProgressView::show(const pb::JobRow& row, std::chrono::steady_clock::time_p
   const size_t columns = terminal_ ? terminal_columns() : 0;
   const bool is_built = row.total_items() > 0;  // Before that there may be a reason to wait, too.
   if (columns >= kLeastColumns) {
+    const bool shows_transfer = transfer_ && row.activity().machines() == 0;
     const std::string line = !countdown.empty() ? countdown
+                             : shows_transfer   ? transfer_bar(*transfer_)
                              : is_built         ? bar(row, columns) + behind + reason
                              : reason.empty()   ? "starting the job"
                                                 : reason;

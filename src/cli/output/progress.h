@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -9,6 +10,12 @@
 #include "wire/pb.h"
 
 namespace muster::cli {
+
+// Bytes that a job waits for.
+struct Transfer {
+  std::string purpose;  // "sending the weights to gpu1"
+  uint64_t done_bytes = 0, total_bytes = 0;
+};
 
 // What a researcher sees of a job under way, on stderr: a bar with rate and time left on a
 // terminal that can draw, a plain line now and then elsewhere.
@@ -20,6 +27,8 @@ class ProgressView {
             std::chrono::steady_clock::time_point now = std::chrono::steady_clock::now());
   // Text that precedes the bar or the line, for a sweep.
   void set_prefix(const std::string& prefix) { prefix_ = prefix; }
+  // While no machine computes, the bar shows this transfer instead of the items.
+  void set_transfer(std::optional<Transfer> transfer) { transfer_ = std::move(transfer); }
   // A sentence that stays.
   void say(const std::string& text);
   // A sentence that the summary makes needless. If one follows, the latest few stand below the bar
@@ -43,6 +52,7 @@ class ProgressView {
   std::vector<std::string> mentions_;
   std::set<std::string> shown_limits_;
   QuorumCountdown countdown_;
+  std::optional<Transfer> transfer_;
 };
 
 // Names a slow step of the command itself. It prints nothing unless stderr is a terminal. Before a

@@ -10,8 +10,6 @@
 namespace muster::cli {
 namespace {
 
-constexpr int kMaxSlurmWorkers = 1000;
-
 struct ReservedOption {
   std::string_view name, letter, why;
 };
@@ -44,11 +42,10 @@ Address SlurmFlags::own_address() const {
 }
 
 CLI::Option* add_slurm_flags(CLI::App& command, SlurmFlags& flags, const std::string& description) {
-  constexpr const char* kGroup = "Slurm";
   auto* slurm = command.add_option("--slurm", flags.workers, description)
                     ->type_name("N")
-                    ->check(CLI::Range(1, kMaxSlurmWorkers))
-                    ->group(kGroup);
+                    ->check(CLI::Range(1, kMaxClusterWorkers))
+                    ->group(kClusterGroup);
   command
       .add_option("--slurm_address", flags.address,
                   "Where compute nodes reach the server (default: the server's address, or this "
@@ -56,14 +53,14 @@ CLI::Option* add_slurm_flags(CLI::App& command, SlurmFlags& flags, const std::st
       ->type_name("ADDRESS")
       ->check(host_with_port())
       ->needs(slurm)
-      ->group(kGroup);
+      ->group(kClusterGroup);
   command
       .add_option("--sbatch_arg", flags.sbatch_args,
                   "One argument for sbatch. Everything after -- is also passed to sbatch")
       ->type_name("ARG")
       ->allow_extra_args(false)
       ->needs(slurm)
-      ->group(kGroup);
+      ->group(kClusterGroup);
   return slurm;
 }
 

@@ -10,12 +10,15 @@
 
 namespace muster::cli {
 
+// These two hold for the flags of ssh and Ray too.
+inline constexpr const char* kClusterGroup = "Clusters";
+inline constexpr int kMaxClusterWorkers = 1000;
+
 // The Slurm flags of `muster run` and `muster worker`.
 struct SlurmFlags {
   size_t workers = 0;  // 0 without --slurm.
   std::string address;
   std::vector<std::string> sbatch_args;
-  bool is_temporary_pool = false;  // `muster run` sets it for its child, through a hidden flag.
 
   // Where compute nodes reach a server on this machine. The port is 0 unless the user gave one.
   [[nodiscard]] Address own_address() const;

@@ -29,8 +29,8 @@ class SlurmQueue final : public BatchQueue {
 
   // Submits nothing, but fails if Slurm is missing or would always refuse the request.
   static Result<std::unique_ptr<SlurmQueue>> open(Options options);
-  // Cancels all jobs. Without it, destroying the queue leaves them running.
-  Status close();
+  // Without it, destroying the queue leaves the jobs running.
+  Status close() override;
 
   [[nodiscard]] const std::string& job_name() const { return name_; }
 

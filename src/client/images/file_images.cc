@@ -44,8 +44,9 @@ std::string images_in_words(const eval::ImagePreparer& preparer, const eval::fil
   const size_t count = preparer.count(), reduced = preparer.reduced_count();
   if (count == 0) return "";
   std::string words = count == 1 ? "1 image" : fmt::format("{} images", count);
-  words += use.leaves_machine() ? ", sent without metadata to " + use.receivers
-                                : ", sent to no pool or server";
+  words += use.leaves_machine()  ? ", sent without metadata to " + use.receivers
+           : use.reach_own_nodes ? ", sent only to your own nodes"
+                                 : ", sent to no pool or server";
   if (reduced > 0) words += fmt::format("; {} compressed with loss to fit into 8 MiB", reduced);
   return words;
 }

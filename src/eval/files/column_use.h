@@ -14,6 +14,8 @@ struct ImageUse {
   std::optional<std::vector<std::string>> columns{};  // Of --image_column. Empty: no images.
   std::string receivers{};    // Such as "the pool's server and lenders". Empty: they stay here.
   bool needs_columns = true;  // Otherwise a file may lack any of `columns`.
+  bool reach_own_nodes =
+      false;  // The user has named machines that compute, which needs no consent.
 
   [[nodiscard]] bool leaves_machine() const { return !receivers.empty(); }
   [[nodiscard]] bool is_off() const { return columns && columns->empty(); }

@@ -58,6 +58,7 @@ class SharedModels::Meter {
     const auto now = SteadyClock::now();
     if (now < next_) return;
     next_ = now + std::chrono::seconds(1);
+    if (fetch_.count_shared) fetch_.count_shared(done_, total_);
     // In MB even for large models: the coordinator gives up on a status that does not change.
     fetch_.say("downloading shared weights: " + std::to_string(done_ / 1'000'000) + " of " +
                std::to_string(total_ / 1'000'000) + " MB");

@@ -133,7 +133,7 @@ class KeptRuns(PoolTest):
         self.assertNotIn("reused", self.succeeds("run", *self.job, MUSTER_NO_KEEP="1").stderr)
         self.assertGreater(self.engine.starts(), starts)
         self.assertEqual(self.query("SELECT run FROM jobs"), [(1,)])
-        self.assert_fails(self.muster("run", *self.job[1:], "--no_keep"), 2, "requires --local or --slurm")
+        self.assert_fails(self.muster("run", *self.job[1:], "--no_keep"), 2, "requires --local, --ssh")
 
         os.truncate(self.store, 11 * 10**9)  # It is sparse, and SQLite ignores what follows its last page.
         self.assertIn("the kept runs take 11", self.succeeds("run", *self.job).stderr)

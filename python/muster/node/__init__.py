@@ -1,0 +1,1 @@
+"""What runs on a node that --ssh or --ray has borrowed, besides the engines."""
