@@ -4,6 +4,7 @@ Efficiency is the shortest possible time for two votes on all working machines, 
 Dask gets two independent tasks per item on a running cluster. It compares and stores nothing.
 The jobs that generate text are in bench/batches/cases.py, and the pools with one strong machine in bench/lopsided.py.
 Far machines, shared weights and long queues are in bench/far.py, and machines that leave in bench/churn.py.
+The cases `ssh` and `ray` are in bench/clusters.py. They need root, and run only if they are named.
 """
 
 import argparse
@@ -25,6 +26,7 @@ from .batches import cases as batches
 
 FAST, NORMAL, SLOW = 0.025, 0.1, 0.4  # Seconds per item.
 VOTES = 2
+CLUSTERS = ["ssh", "ray"]
 MAX_DASK_WORKERS_PER_CORE = 16  # Even an idle worker process takes about 3% of a core.
 
 
@@ -110,14 +112,14 @@ def computed_tokens(workers: int, limit: int, bin_dir: str) -> float:
 def main() -> None:
     names = [*CASES, *batches.CASES, *lopsided.CASES, *far.CASES, *churn.CASES, "simulated", "prefixes"]
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--cases", type=lambda text: text.split(","), default=names, help=", ".join(names))
+    parser.add_argument("--cases", type=lambda text: text.split(","), default=names, help=", ".join(names + CLUSTERS))
     parser.add_argument("--seconds", type=float, default=20, help="the work per machine")
     parser.add_argument("--limit", type=int, default=10, help="the items per mmlu subject")
     parser.add_argument("--bin", default=BIN, help="the folder of the programs")
     parser.add_argument("--no_dask", action="store_true")
     args = parser.parse_args()
-    if not set(args.cases) <= set(names):
-        parser.error("--cases must be among " + ", ".join(names))
+    if not set(args.cases) <= {*names, *CLUSTERS}:
+        parser.error("--cases must be among " + ", ".join(names + CLUSTERS))
 
     if CASES.keys() & args.cases:
         print(f"{'Pool':12} {'Items':>6} {'Time':>8} {'Efficiency':>10} {'Dask':>6}  Speed against its fastest machine")
@@ -137,6 +139,8 @@ def main() -> None:
         print(f"{name}: {far.CASES[name](args.bin, args.seconds)}", flush=True)
     for name in filter(churn.CASES.get, args.cases):
         print(f"{name}: {churn.CASES[name](args.bin, args.seconds, not args.no_dask)}", flush=True)
+    for kind in filter(CLUSTERS.count, args.cases):  # A process of its own, because it leaves this network.
+        subprocess.run([sys.executable, "-m", "bench.clusters", kind, "--bin", args.bin], check=True)
     if "simulated" in args.cases:
         # Exit code 1 is the simulator's verdict on the efficiency, which the test sim.scaling checks.
         if subprocess.call([os.path.join(args.bin, "muster"), "sim", "--scale", "1000"]) not in (0, 1):

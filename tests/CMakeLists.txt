@@ -186,7 +186,7 @@ if(MUSTER_WHOLE)
   add_models_test(lm_eval_pool pool LABELS long)
   add_models_test(lm_eval_pool_tasks tasks_pool LABELS long)
   add_models_test(process machine serve LABELS long)
-  add_models_test(api api questions sweeps trainer versions)
+  add_models_test(api api questions sweeps trainer versions node_report)
   # `muster serve`. The Python of its clients runs the tests, except those that import the endpoint's code.
   function(add_serve_test name environment file)
     add_python_test(serve.${name} "${CMAKE_SOURCE_DIR}/build/deps/${environment}/bin/python" serve/${file}_test.py --verbose ${ARGN})

@@ -93,6 +93,8 @@ set(src "${CMAKE_SOURCE_DIR}/src")
 muster_fuzz_target(engine_message 1000 SOURCES "${src}/io/engine/engine_messages.cc" "${src}/io/engine/card_list.cc"
   "${src}/engine/program/requests.cc" LIBS muster_wire)
 muster_fuzz_target(slurm_output 2500 SOURCES "${src}/cli/slurm/slurm_programs.cc")
+muster_fuzz_target(node_line 2500 SOURCES "${src}/cli/cluster/node_fitness.cc" "${src}/cli/cluster/node_messages.cc"
+  "${src}/cli/cluster/node_pipes.cc" "${src}/cli/ssh/ssh_pipes.cc" LIBS muster_wire fmt)
 muster_fuzz_target(served_reply 2500 LIBS muster_served_chat)
 muster_fuzz_target(smtp_reply 2500 SOURCES "${src}/io/smtp/smtp_refusal.cc")
 muster_fuzz_target(smtp_url 5000 SOURCES "${src}/io/smtp/smtp_url.cc" LIBS curl)

@@ -16,6 +16,7 @@
 #: bench uploads       many small images over a slow link, and the server's CPU time for each: --far N --pile N
 #: bench pause         the time from 'muster machine pause' until a generating engine has gone: --busy N --repeats N --model NAME
 #: bench scale         pools of 4 to 1,000 machines beside Dask, and generation beside fixed shards: --cases A,B
+#:                     the cases ssh and ray time those flags on real nodes, and need root
 #: bench cards         a worker with eight stand-in GPUs against a worker with one: --items N
 #: bench serve         latency, engine CPU and throughput of muster serve beside closed jobs: --cases A,B --items N --batch N --step S
 #: bench served        asking a server: rate, rate limits, kill -9, and parity with lm-eval on llama-server; --cases A,B --items N
@@ -50,10 +51,7 @@ setup_command_bench() {  # FLAG...
   setup_transformers
   tools matplotlib
   if wants_cuda "$@"; then setup_vllm; else hub_model $DEPS/bench-models HuggingFaceTB/SmolLM2-135M "${PRETRAINED_FILES[@]}"; fi
-  if [[ $* =~ --cases[\ =][a-z_,]*(images|one_question|all) ]]; then
-    hub_model $DEPS/bench-models HuggingFaceTB/SmolVLM-256M-Instruct "${PRETRAINED_FILES[@]}" \
-      {chat_template,generation_config,preprocessor_config,processor_config}.json
-  fi
+  if [[ $* =~ --cases[\ =][a-z_,]*(images|one_question|all) ]]; then setup_smolvlm; fi
 }
 
 cmd_bench() {
@@ -79,7 +77,11 @@ cmd_bench() {
         run python3 -m bench.parity $BIN "$model" "tests/data/parity_$(basename "$model").jsonl.gz" "$@"
       done ;;
     pool) setup_models; need_postgres; build release --target programs bench_submits; run bench/pool.sh $BIN "$@"; MUSTER_BIN=$BIN run python3 -m bench.recovery ;;
-    scale) setup_tests; tools distributed numpy cbor2; measure $tools scale "$@" ;;
+    scale)
+      setup_tests
+      tools distributed numpy cbor2
+      if [[ $* =~ [\ =,](ssh|ray)(,|\ |$) ]]; then need_sshd; setup_transformers; setup_ray; fi
+      measure $tools scale "$@" ;;
     cards | pause | share) setup_models; measure python3 "$name" "$@" ;;
     serve) setup_models; setup_transformers; measure python3 serve "$@" ;;
     served) setup_tests; need_chat_servers; measure python3 served "$@" ;;

@@ -2,6 +2,8 @@
 #: system containers   test the images and docker-compose.yml in a private Docker daemon; needs root; add a test's name to run only that test
 #: system k8s          test the Kubernetes manifests on a temporary one-node cluster; needs root, and micromamba or Go 1.24
 #: system manual       follow docs/pools/manual.md on such a cluster and a private Docker daemon; 'system k8s' includes it
+#: system ssh          run and lend on hosts with a real sshd, in network namespaces; needs root
+#: system ray          the same on a real Ray cluster; needs root
 #: system slurm        run and lend on a real one-node Slurm in a network namespace; needs root
 #: system systemd      install the Debian package on containers that boot systemd, and use, upgrade and reboot them; needs root
 #: system upgrade      build each earlier release, let it write a pool, and open all of it with the current programs
@@ -63,6 +65,7 @@ cmd_system() {
   needs_debian_12 system
   case "${1:-}" in
     upgrade) system_upgrade "${@:2}"; return ;;
+    ssh | ray) with_nodes "tests.clusters.$1_test" --verbose "${@:2}"; return ;;
     slurm) with_slurm tests.slurm.real_test --verbose "${@:2}"; return ;;
     containers | k8s | manual | systemd) ;;
     *) usage_error ;;

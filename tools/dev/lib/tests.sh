@@ -49,3 +49,31 @@ with_slurm() {
   build release --target programs
   as_root env MUSTER_BIN="$BIN" MUSTER_MODELS="$MODELS" python3 -m "$@"
 }
+
+setup_smolvlm() {
+  hub_model $DEPS/bench-models HuggingFaceTB/SmolVLM-256M-Instruct "${PRETRAINED_FILES[@]}" \
+    {chat_template,generation_config,preprocessor_config,processor_config}.json
+}
+
+need_sshd() { debian openssh-server openssh-client iproute2 util-linux; }
+
+silent_ray() {  # FOLDER REQUIREMENT
+  say "installing $2 for the tests (downloads about 80 MB)"
+  from_registry PyPI $DEPS/python/bin/pip install -q --target "$@"
+  run python3 tools/silence_ray.py "$1"
+}
+
+# Only tests/clusters/ray_cluster.py may start it, which does so in network namespaces without a link to the outside.
+setup_ray() { cached_files $DEPS/test-ray "$("$(base_python)" -V) $(digest < tools/silence_ray.py)" silent_ray "$(pin ray)"; }
+
+# with_nodes MODULE [FLAG...]: runs a Python module that starts nodes of its own, with sshd or Ray.
+with_nodes() {
+  need_sshd
+  setup_build
+  setup_tests
+  setup_transformers
+  setup_smolvlm
+  [[ $1 = *ssh* ]] || setup_ray
+  build release --target programs
+  as_root env MUSTER_BIN="$BIN" MUSTER_MODELS="$MODELS" $DEPS/tools/bin/python -m "$@"
+}
