@@ -220,6 +220,7 @@ Status work(WorkerOptions options, const LendFlags& cluster) {
     cli::WorkerSlot{node->folder()}.report(stage);
   };
   if (limits.any()) watch_lifetime(*node, limits, report_stage);
+  if (borrowed) node->on_first_admission = [&] { report_stage(cli::WorkerStage::kConnected); };
   // A disk budget may have room for only one model.
   return node->run(identity,
                    {.engine = &engine,

@@ -40,9 +40,10 @@ Status Node::run(const io::NodeIdentity& identity, host::Ports ports, std::vecto
       {keys_->public_key(), [this](std::string_view bytes) { return keys_->sign(bytes); }}, names,
       loop());
   const io::StopSignal::Ending ending_mesh(signal(), "the connection to the server");
-  mesh.on_news = [](const std::string& news) {
+  mesh.on_news = [this](const std::string& news) {
     spdlog::info(printable(news, 1000));
     cli::notify_parent(cli::DaemonNotice::kConnected);  // The only news is an admission.
+    if (on_first_admission) std::exchange(on_first_admission, nullptr)();
   };
   mesh.on_trouble = warn_of_connection;
   mesh.on_denied = [&](const Error& error) {

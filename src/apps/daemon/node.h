@@ -37,6 +37,8 @@ class Node {
   std::function<Status(const roles::Gauges& gauges, bool is_connected)> on_poll;
   // The same, and once more when the roles have stopped. The result goes to the server.
   std::function<pb::MachineUsage(bool is_connected)> report_usage;
+  // If it is set, the connection's thread calls it, without waiting for the next poll.
+  std::function<void()> on_first_admission;
 
   struct Hosted {
     pb::Role name;
