@@ -90,6 +90,8 @@ Status NodeSession::converse(const NodePipe& pipe) {
   while (Clock::now() < leave_at) {
     if ((is_stopped_ || !refusal) && leave_at == Clock::time_point::max()) {
       ::shutdown(socket_, SHUT_WR);
+      // A node that does not answer would only delay the command's end.
+      if (!has_shell_ || Clock::now() - heard_at > 2 * kNodeHeartbeat) break;
       leave_at = Clock::now() + kNodeCleanupWait;
     }
     if (has_orders_ && Clock::now() - sent_at >= kNodeHeartbeat) {
