@@ -16,10 +16,10 @@ WorkerLifetime::Verdict WorkerLifetime::check(Instant now, const Activity& activ
   const auto& total = limits_.total;
   const bool is_late =
       total && now - start_ >= *total - std::min(limits_.drain + kExitTime, *total / 4);
-  const Duration patience =
+  const Duration timeout =
       std::min(limits_.connect.value_or(Duration::max()),
                limits_.idle ? std::min(*limits_.idle, kConnectTimeout) : Duration::max());
-  if (stage_ == WorkerStage::kSubmitted && (is_late || idle_ >= patience)) {
+  if (stage_ == WorkerStage::kSubmitted && (is_late || idle_ >= timeout)) {
     stage_ = WorkerStage::kUnreachable;
     return Verdict::kUnreachable;
   }
